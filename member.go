@@ -110,10 +110,14 @@ func list(all []wire.Member, states []State) []Member {
 			n++
 		}
 	}
-	members := make([]Member, 0, n)
+	members := make([]Member, n)
+	rest := members
 	for i := range all {
-		if set.has(all[i].State) {
-			members = append(members, member(&all[i]))
+		// Field by field, and not by member(m), so that no copy is made in between.
+		if m := &all[i]; set.has(m.State) {
+			to := &rest[0]
+			to.Name, to.Addr, to.Meta, to.State, to.Epoch = m.Name, m.Addr, m.Meta, State(m.State), m.Epoch
+			rest = rest[1:]
 		}
 	}
 	return members

@@ -215,10 +215,11 @@ func BenchmarkMembers(b *testing.B) {
 // field of Stats has a source.
 func TestStatsHaveAllCounters(t *testing.T) {
 	filled := make(map[string]bool)
-	for part := range 4 {
+	added := []string{"ClaimsRefused", "MessagesRefused", "LooksDropped"} // to a counter of the node
+	for part := range 5 {
 		for i := 0; ; i++ {
 			from := node.Stats{Counters: new(node.Counters)}
-			v := reflect.ValueOf([]any{&from, from.Counters, &from.Machine, &from.Broadcasts}[part]).Elem()
+			v := reflect.ValueOf([]any{&from, from.Counters, &from.Machine, &from.Broadcasts, &from.Watches}[part]).Elem()
 			if i == v.NumField() {
 				break
 			}
@@ -228,6 +229,8 @@ func TestStatsHaveAllCounters(t *testing.T) {
 			case *uint64:
 				*f = 7
 			case *int:
+				*f = 7
+			case *time.Duration:
 				*f = 7
 			case *node.Queue:
 				f.Len, f.Cap = 7, 7
@@ -242,7 +245,7 @@ func TestStatsHaveAllCounters(t *testing.T) {
 					filled[name] = true
 				}
 			}
-			if name := v.Type().Field(i).Name; len(filled) == before && name != "ClaimsRefused" { // which is added to another
+			if name := v.Type().Field(i).Name; len(filled) == before && !slices.Contains(added, name) {
 				t.Errorf("%s.%s is not in Stats, or in the place of another", v.Type(), name)
 			}
 		}

@@ -6,7 +6,8 @@ require (
 	github.com/hashicorp/go-metrics v0.7.0
 	github.com/hashicorp/go-msgpack/v2 v2.1.5
 	github.com/hashicorp/memberlist v0.7.0
-	github.com/swim-go/swim v0.0.0
+	github.com/swim-go/swim v0.1.0
+	github.com/swim-go/swim/memberlist v0.0.0-00010101000000-000000000000
 )
 
 require (
@@ -41,3 +42,5 @@ require (
 )
 
 replace github.com/swim-go/swim => ../
+
+replace github.com/swim-go/swim/memberlist => ../memberlist

@@ -7,16 +7,37 @@ import (
 )
 
 func appendUpdate(b []byte, u *wire.Update) []byte {
-	b = append(b, fixArray|updateFields)
+	fields := updateFieldsOf(u)
+	b = append(b, fixArray|byte(fields))
 	b = appendStr(b, u.Name)
 	b = appendStr(b, u.Addr)
 	b = appendBin(b, u.Meta)
 	b = appendUint(b, u.Epoch)
 	b = appendUint(b, uint64(u.Incarnation))
 	b = appendUint(b, uint64(u.State))
-	b = appendStr(b, u.From)
-	b = appendUint(b, uint64(u.Age))
-	return appendBin(b, u.Token)
+	if fields > 6 {
+		b = appendStr(b, u.From)
+	}
+	if fields > 7 {
+		b = appendUint(b, uint64(u.Age))
+	}
+	if fields > 8 {
+		b = appendBin(b, u.Token)
+	}
+	return b
+}
+
+// updateFieldsOf returns the number of fields up to the last one that is not zero.
+func updateFieldsOf(u *wire.Update) int {
+	switch {
+	case u.Token != "":
+		return 9
+	case u.Age != 0:
+		return 8
+	case u.From != "":
+		return 7
+	}
+	return minUpdateFields
 }
 
 func appendBroadcast(b []byte, c *wire.Broadcast) []byte {

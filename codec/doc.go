@@ -17,9 +17,10 @@
 //	broadcast = [origin str, epoch uint64, seq uint64, channel str, key bin,
 //	             size uint32, payload bin]
 //
-// Each value has its shortest form. A message therefore has only one encoding,
-// and every MessagePack library that writes structs as arrays writes the same
-// bytes.
+// Each value has its shortest form, and the fields of a message or an update end
+// with the last one that is not zero. So a message has only one encoding. Every
+// MessagePack library that maps structs to arrays reads it, and Decode reads what
+// such a library writes.
 //
 // # Versions
 //

@@ -11,6 +11,7 @@ import (
 	"unsafe"
 
 	"github.com/swim-go/swim/codec"
+	"github.com/swim-go/swim/internal/effort"
 	"github.com/swim-go/swim/wire"
 )
 
@@ -150,6 +151,7 @@ func TestHostileClaims(t *testing.T) {
 // TestHostileNesting skips trailing fields that are nested as deep as a large
 // frame allows: neither the stack nor the heap may grow.
 func TestHostileNesting(t *testing.T) {
+	effort.Long(t)
 	const depth = 1 << 20
 	for name, level := range map[string]string{
 		"arrays":     "\x91",
@@ -202,11 +204,13 @@ func TestHostileSmallestBroadcasts(t *testing.T) {
 // TestHostileBytes flips every bit of every golden message, and replaces every
 // byte of the short ones by every other.
 func TestHostileBytes(t *testing.T) {
+	effort.Long(t)
 	vs := vectors(t)
 	for _, name := range names(vs) {
 		data := vs[name]
-		attempts := 0
+		attempts, checked := 0, false
 		n := allocated(func() {
+			defer func() { checked = true }()
 			attempts = 0
 			for i, old := range data {
 				for mask := 1; mask < 256; mask++ {
@@ -216,10 +220,10 @@ func TestHostileBytes(t *testing.T) {
 					attempts++
 					data[i] = old ^ byte(mask)
 					var m wire.Message
-					if err := (codec.Msgpack{}).Decode(&m, data); err != nil {
+					if err := (codec.Msgpack{}).Decode(&m, data); err != nil && !checked {
 						checkRefused(t, &m, err, data)
 					}
-					if t.Failed() {
+					if !checked && t.Failed() {
 						t.Fatalf("%s with %#x at byte %d", name, data[i], i)
 					}
 				}

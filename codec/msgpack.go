@@ -22,23 +22,36 @@ func (Msgpack) Append(dst []byte, m *wire.Message) ([]byte, error) {
 	if len(m.Broadcasts) > wire.MaxBroadcasts {
 		return dst, fmt.Errorf("%w: %d broadcasts, want at most %d", errTooLarge, len(m.Broadcasts), wire.MaxBroadcasts)
 	}
-	b := append(dst, fixArray|messageFields)
+	fields := fieldsOf(m)
+	b := append(dst, fixArray|byte(fields))
 	b = appendUint(b, uint64(m.Kind))
 	b = appendUint(b, uint64(m.Seq))
 	b = appendStr(b, m.Sender.Name)
 	b = appendUint(b, m.Sender.Epoch)
 	b = appendUint(b, uint64(m.Sender.Incarnation))
-	b = appendStr(b, m.Target)
-	b = appendUint(b, uint64(m.Cursor))
-	b = appendArray(b, len(m.Updates))
-	for i := range m.Updates {
-		b = appendUpdate(b, &m.Updates[i])
+	if fields > 5 {
+		b = appendStr(b, m.Target)
 	}
-	b = appendBin(b, m.Payload)
-	b = appendUint(b, m.Digest)
-	b = appendArray(b, len(m.Broadcasts))
-	for i := range m.Broadcasts {
-		b = appendBroadcast(b, &m.Broadcasts[i])
+	if fields > 6 {
+		b = appendUint(b, uint64(m.Cursor))
+	}
+	if fields > 7 {
+		b = appendArray(b, len(m.Updates))
+		for i := range m.Updates {
+			b = appendUpdate(b, &m.Updates[i])
+		}
+	}
+	if fields > 8 {
+		b = appendBin(b, m.Payload)
+	}
+	if fields > 9 {
+		b = appendUint(b, m.Digest)
+	}
+	if fields > 10 {
+		b = appendArray(b, len(m.Broadcasts))
+		for i := range m.Broadcasts {
+			b = appendBroadcast(b, &m.Broadcasts[i])
+		}
 	}
 	// A string that is too long for its 32-bit length makes the whole too
 	// long, so one check at the end suffices.
@@ -46,6 +59,26 @@ func (Msgpack) Append(dst []byte, m *wire.Message) ([]byte, error) {
 		return dst, fmt.Errorf("%w: %d bytes, want less than 4 GiB", errTooLarge, n)
 	}
 	return b, nil
+}
+
+// fieldsOf returns the number of fields up to the last one that is not zero. Most messages
+// are acks, which have the first ones only.
+func fieldsOf(m *wire.Message) int {
+	switch {
+	case len(m.Broadcasts) > 0:
+		return 11
+	case m.Digest != 0:
+		return 10
+	case len(m.Payload) > 0:
+		return 9
+	case len(m.Updates) > 0:
+		return 8
+	case m.Cursor != 0:
+		return 7
+	case m.Target != "":
+		return 6
+	}
+	return minMessageFields
 }
 
 // Decode replaces the content of m with the message in data. The strings and
@@ -66,10 +99,10 @@ func (Msgpack) Decode(m *wire.Message, data []byte) error {
 	return nil
 }
 
-// Size returns the length of the encoding of m, or up to 6 bytes more: it
-// assumes the longest headers for the updates and the broadcasts. The sum of
-// the Size of a message, and the UpdateSize of all updates that are added
-// later, is therefore never too small.
+// Size returns the length of the encoding of m, or up to 13 bytes more: it
+// assumes all fields, and the longest headers for the updates and the
+// broadcasts. The sum of the Size of a message, and the UpdateSize of all updates
+// that are added later, is therefore never too small.
 func (Msgpack) Size(m *wire.Message) int {
 	n := 1 +
 		sizeUint(uint64(m.Kind)) +

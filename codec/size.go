@@ -10,16 +10,24 @@ const (
 )
 
 func sizeUpdate(u *wire.Update) int {
-	return 1 +
+	n := 1 +
 		sizeStr(len(u.Name)) +
 		sizeStr(len(u.Addr)) +
 		sizeBin(len(u.Meta)) +
 		sizeUint(u.Epoch) +
 		sizeUint(uint64(u.Incarnation)) +
-		sizeUint(uint64(u.State)) +
-		sizeStr(len(u.From)) +
-		sizeUint(uint64(u.Age)) +
-		sizeBin(len(u.Token))
+		sizeUint(uint64(u.State))
+	fields := updateFieldsOf(u)
+	if fields > 6 {
+		n += sizeStr(len(u.From))
+	}
+	if fields > 7 {
+		n += sizeUint(uint64(u.Age))
+	}
+	if fields > 8 {
+		n += sizeBin(len(u.Token))
+	}
+	return n
 }
 
 func sizeBroadcast(c *wire.Broadcast) int {

@@ -6,12 +6,13 @@ import (
 	"testing"
 
 	"github.com/swim-go/swim/codec"
+	"github.com/swim-go/swim/internal/effort"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/wire"
 )
 
 // slack is by how much Size exceeds the encoding: it counts the headers of the
-// arrays of updates and broadcasts at their widest.
+// arrays of updates and broadcasts at their widest, and the empty fields at the end.
 func slack(m *wire.Message) int {
 	n := 0
 	switch updates := len(m.Updates); {
@@ -23,10 +24,22 @@ func slack(m *wire.Message) int {
 	if len(m.Broadcasts) < 16 {
 		n += 2
 	}
+	for _, f := range []struct {
+		set   bool
+		bytes int
+	}{
+		{len(m.Broadcasts) > 0, 1}, {m.Digest > 0, 1}, {len(m.Payload) > 0, 2}, {len(m.Updates) > 0, 1}, {m.Cursor > 0, 1}, {m.Target != "", 1},
+	} {
+		if f.set {
+			break
+		}
+		n += f.bytes
+	}
 	return n
 }
 
 func TestSize(t *testing.T) {
+	effort.Long(t)
 	var c codec.Msgpack
 	check := func(m *wire.Message) {
 		t.Helper()

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/swim-go/swim/internal/effort"
 	"github.com/swim-go/swim/wire"
 )
 
@@ -243,6 +244,7 @@ func misfilled(us []wire.Update, prefix int, room wire.Room) string {
 }
 
 func TestModel(t *testing.T) {
+	effort.Long(t)
 	for i, s := range shapes {
 		for seed := range uint64(6) {
 			if diff := differs(&Piggyback{Max: s.max}, s, seed); diff != "" {

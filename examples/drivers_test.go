@@ -51,8 +51,9 @@ func driveQuickstart(ctx context.Context, program string) (string, error) {
 	return first.found.String(), nil
 }
 
-// driveCustomtransport runs two nodes and kills the second, so that packets to
-// it fail.
+// driveCustomtransport runs three nodes and kills the last, so that packets to
+// it fail. One of two would take half a minute to tell that the other has failed
+// from its own isolation.
 func driveCustomtransport(ctx context.Context, program string) (string, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -61,24 +62,24 @@ func driveCustomtransport(ctx context.Context, program string) (string, error) {
 		return "", err
 	}
 	defer os.RemoveAll(dir)
-	a, b := filepath.Join(dir, "a"), filepath.Join(dir, "b")
-	first, err := begin(ctx, nil, program, a)
-	if err != nil {
-		return "", err
+	var nodes []*session
+	for _, name := range []string{"a", "b", "c"} {
+		args := []string{filepath.Join(dir, name)}
+		if len(nodes) > 0 {
+			args = append(args, filepath.Join(dir, "a"))
+		}
+		node, err := begin(ctx, nil, program, args...)
+		if err != nil {
+			return "", err
+		}
+		nodes = append(nodes, node)
+		if _, err := nodes[0].await(`^joined .*` + name + `$`); err != nil {
+			return "", err
+		}
 	}
-	if _, err := first.await(`^joined .*a$`); err != nil {
-		return "", err
-	}
-	second, err := begin(ctx, nil, program, b, a)
-	if err != nil {
-		return "", err
-	}
-	if _, err := first.await(`^joined .*b$`); err != nil {
-		return "", err
-	}
-	_ = second.end(os.Kill) // the error says that it was killed
-	_, err = first.await(`^failed `)
-	return first.found.String(), err
+	_ = nodes[2].end(os.Kill) // the error says that it was killed
+	_, err = nodes[0].await(`^failed `)
+	return nodes[0].found.String(), err
 }
 
 // driveCache receives the invalidation that the example broadcasts.
@@ -163,6 +164,9 @@ func driveService(ctx context.Context, program string) (string, error) {
 		}
 		replicas = append(replicas, s)
 	}
+	if _, err := fetch(ctx, "http://"+web+"/swim/readyz"); err != nil {
+		return "", err
+	}
 	databases, err := fetch(ctx, "http://"+web+"/databases")
 	if err != nil {
 		return "", err
@@ -174,7 +178,7 @@ func driveService(ctx context.Context, program string) (string, error) {
 	return databases, err
 }
 
-// fetch gets a page as soon as there is a server.
+// fetch gets a page as soon as a server has it.
 func fetch(ctx context.Context, url string) (string, error) {
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
 	if err != nil {
@@ -183,14 +187,16 @@ func fetch(ctx context.Context, url string) (string, error) {
 	for retry := time.Tick(20 * time.Millisecond); ; {
 		response, err := http.DefaultClient.Do(request)
 		if err == nil {
-			defer response.Body.Close()
 			body, err := io.ReadAll(response.Body)
-			return string(body), err
+			_ = response.Body.Close()
+			if response.StatusCode == http.StatusOK {
+				return string(body), err
+			}
 		}
 		select {
 		case <-retry:
 		case <-ctx.Done():
-			return "", err
+			return "", fmt.Errorf("%s: %w", url, ctx.Err())
 		}
 	}
 }

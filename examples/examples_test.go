@@ -7,6 +7,7 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -15,6 +16,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/swim-go/swim/internal/effort"
 )
 
 // buildFlags leaves out symbols, since linking takes most of the time.
@@ -35,10 +38,15 @@ var replacements = map[string][][2]string{
 	},
 }
 
+// slow lists the examples that only run with all repetitions. They have tests of
+// their own that are faster.
+var slow = map[string]bool{"replicas": true}
+
 // notOnWindows lists the examples that need features which Windows lacks.
 var notOnWindows = map[string]string{
 	"customtransport": "Unix datagram sockets",
 	"encrypted":       "SIGHUP",
+	"replicas":        "SIGSTOP",
 	"service":         "SIGTERM",
 }
 
@@ -46,9 +54,7 @@ var notOnWindows = map[string]string{
 // mostly wait, and compares the output of each with its output.txt, in which *
 // stands for any text within a line.
 func TestExamples(t *testing.T) {
-	if testing.Short() {
-		t.Skip("builds and runs all examples")
-	}
+	effort.Long(t)
 	programs := build(t)
 	ctx := untilDeadline(t)
 	outputs := make(map[string]<-chan output)
@@ -84,44 +90,113 @@ func untilDeadline(t *testing.T) context.Context {
 	return ctx
 }
 
-// build builds all examples with one command and returns their paths by name.
+// build builds all examples and returns their paths by name: each by itself, as
+// go run does, with all repetitions, and together otherwise.
 func build(t *testing.T) map[string]string {
 	t.Helper()
 	dir := t.TempDir()
-	args := []string{"build", "-o", dir + string(filepath.Separator), "-overlay", overlay(t, dir)}
-	args = append(append(args, buildFlags...), "./...")
-	if out, err := exec.CommandContext(t.Context(), "go", args...).CombinedOutput(); err != nil {
-		t.Fatalf("go %v: %v\n%s", args, err, out)
-	}
 	programs := make(map[string]string)
 	for _, name := range names(t) {
+		if slow[name] && !effort.All() {
+			continue
+		}
 		programs[name] = filepath.Join(dir, name)
 		if runtime.GOOS == "windows" {
 			programs[name] += ".exe"
 		}
 	}
+	if effort.All() {
+		goBuild(t, dir, sources(t), "./...")
+	} else {
+		buildTogether(t, dir, programs)
+	}
 	return programs
 }
 
-// overlay writes the changed copies of the examples in replacements and returns
-// the path of a file for go build -overlay.
-func overlay(t *testing.T, dir string) string {
+var mainClause = regexp.MustCompile(`(?m)^package main\n`)
+
+// buildTogether builds one program that has the main function of each example and
+// calls the one that it is named after. Linking one program for each example would
+// take most of the time.
+func buildTogether(t *testing.T, dir string, programs map[string]string) {
+	t.Helper()
+	code := make(map[string]string)
+	for path, text := range sources(t) {
+		// Only a package with another name than main can be imported.
+		name := filepath.Dir(path)
+		text = mainClause.ReplaceAllString(text, "package "+name+"\n")
+		if filepath.Base(path) == "main.go" {
+			text += "\nfunc Main() { main() }\n"
+		}
+		code[filepath.Join("together", path)] = text
+	}
+	imports, mains := "", ""
+	for name := range programs {
+		imports += fmt.Sprintf("\t%q\n", "github.com/swim-go/swim/examples/together/"+name)
+		mains += fmt.Sprintf("\t%q: %s.Main,\n", name, name)
+	}
+	code[filepath.Join("together", "main.go")] = `package main
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+
+` + imports + `)
+
+var mains = map[string]func(){
+` + mains + `}
+
+func main() { mains[strings.TrimSuffix(filepath.Base(os.Args[0]), ".exe")]() }
+`
+	goBuild(t, dir, code, "./together")
+	together := filepath.Join(dir, "together")
+	if runtime.GOOS == "windows" {
+		together += ".exe"
+	}
+	for _, program := range programs {
+		if err := os.Link(together, program); err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
+// sources returns the code of all examples by path, with the replacements.
+func sources(t *testing.T) map[string]string {
+	t.Helper()
+	paths, err := filepath.Glob("*/*.go")
+	if err != nil {
+		t.Fatal(err)
+	}
+	code := make(map[string]string)
+	for _, path := range paths {
+		if !strings.HasSuffix(path, "_test.go") {
+			code[path] = read(t, path)
+		}
+	}
+	for name, changes := range replacements {
+		path := filepath.Join(name, "main.go")
+		for _, c := range changes {
+			if n := strings.Count(code[path], c[0]); n != 1 {
+				t.Fatalf("%s has %s %d times, want once", path, c[0], n)
+			}
+			code[path] = strings.Replace(code[path], c[0], c[1], 1)
+		}
+	}
+	return code
+}
+
+// goBuild builds packages into dir, with code in place of the files at its paths.
+func goBuild(t *testing.T, dir string, code map[string]string, packages string) {
 	t.Helper()
 	replace := make(map[string]string)
-	for name, changes := range replacements {
-		source, err := filepath.Abs(filepath.Join(name, "main.go"))
+	for path, text := range code {
+		source, err := filepath.Abs(path)
 		if err != nil {
 			t.Fatal(err)
 		}
-		code := read(t, source)
-		for _, c := range changes {
-			if strings.Count(code, c[0]) != 1 {
-				t.Fatalf("%s has %s %d times, want once", source, c[0], strings.Count(code, c[0]))
-			}
-			code = strings.Replace(code, c[0], c[1], 1)
-		}
-		replace[source] = filepath.Join(dir, name+".go")
-		if err := os.WriteFile(replace[source], []byte(code), 0o600); err != nil {
+		replace[source] = filepath.Join(dir, strings.ReplaceAll(path, string(filepath.Separator), "_"))
+		if err := os.WriteFile(replace[source], []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -129,11 +204,14 @@ func overlay(t *testing.T, dir string) string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	file := filepath.Join(dir, "overlay.json")
-	if err := os.WriteFile(file, data, 0o600); err != nil {
+	overlay := filepath.Join(dir, "overlay.json")
+	if err := os.WriteFile(overlay, data, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	return file
+	args := append([]string{"build", "-o", dir + string(filepath.Separator), "-overlay", overlay}, buildFlags...)
+	if out, err := exec.CommandContext(t.Context(), "go", append(args, packages)...).CombinedOutput(); err != nil {
+		t.Fatalf("go %v: %v\n%s", args, err, out)
+	}
 }
 
 // names returns the names of all examples that are programs.

@@ -16,11 +16,14 @@ import (
 // answer. The text says whether it has received the question.
 var ErrNoAnswer = errors.New("swim: no answer")
 
+// ErrUnhandled is wrapped by the error of an [Answer] if the member has no
+// function for the question. It also wraps [ErrNoAnswer].
+var ErrUnhandled = fmt.Errorf("%w: the member has no function for this question; call Handle there", ErrNoAnswer)
+
 var (
 	errNotInTime   = fmt.Errorf("%w in time, but the member has received the question", ErrNoAnswer)
 	errNotReceived = fmt.Errorf("%w, and no sign that the member has received the question", ErrNoAnswer)
 	errGone        = fmt.Errorf("%w: the member failed, left or was restarted", ErrNoAnswer)
-	errUnhandled   = fmt.Errorf("%w: the member has no function for this question; call Handle there", ErrNoAnswer)
 	errBusy        = fmt.Errorf("%w: the member is answering too many questions", ErrNoAnswer)
 	errUnread      = fmt.Errorf("%w was kept, because too many earlier ones were not read", ErrNoAnswer)
 	errUnknown     = fmt.Errorf("%w: %w", ErrNoAnswer, swim.ErrUnknownMember)
@@ -50,7 +53,9 @@ func (e *RemoteError) Error() string { return "swim: the other member returned a
 // be asked, it yields one Answer with the error.
 //
 // The question is sent before Ask returns. The answers can be read once.
-// Leaving the loop ends the question.
+// Leaving the loop ends the question. Do not read the answers in a callback of the
+// Delegate: they arrive in callbacks too, and those wait until it has returned.
+// Start a goroutine there.
 func (q *Queries) Ask(ctx context.Context, name string, payload []byte, options ...Option) iter.Seq[Answer] {
 	a, err := q.ask(ctx, name, payload, options)
 	if err != nil {
@@ -82,7 +87,7 @@ func (q *Queries) ask(ctx context.Context, name string, payload []byte, options 
 	// NotifyEvent finds the question once it is added, and then waits for
 	// the lock. So a member that fails now is either missing in Members or
 	// reported to a.changed, and the question does not wait for it.
-	a := &asking{counters: &q.counters, wake: make(chan struct{}, 1), cancel: cancel}
+	a := &asking{counters: &q.counters, wake: make(chan struct{}, 1), cancel: cancel, relayed: question.relays > 0}
 	a.mu.Lock()
 	if !q.add(question.id, a) {
 		a.mu.Unlock()
@@ -112,12 +117,15 @@ func (q *Queries) ask(ctx context.Context, name string, payload []byte, options 
 	return a, nil
 }
 
-// receive hands a reply to the question that it belongs to.
-func (q *Queries) receive(r *reply) {
+// receive hands a reply to the question that it belongs to. Each member that was
+// asked knows the id, so only relays may send the reply of another one.
+func (q *Queries) receive(from string, r *reply) {
 	q.mu.Lock()
 	a := q.asked[r.id]
 	q.mu.Unlock()
 	switch {
+	case a != nil && !a.relayed && from != r.origin:
+		q.counters.dropped.Add(1)
 	case r.status == received:
 		if a != nil {
 			a.received(r.origin)

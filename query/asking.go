@@ -14,6 +14,7 @@ type asking struct {
 	counters *counters
 	wake     chan struct{} // has a token if there is news for the reader
 	cancel   context.CancelFunc
+	relayed  bool // other members may pass answers on
 
 	mu          sync.Mutex
 	members     map[string]*asked
@@ -133,7 +134,7 @@ func (a *asking) answer(r *reply) bool {
 	}
 	switch r.status {
 	case unhandled:
-		a.fail(from, errUnhandled)
+		a.fail(from, ErrUnhandled)
 	case busy:
 		a.fail(from, errBusy)
 	case done:

@@ -24,7 +24,8 @@ func Tagged(key, value string) Option {
 }
 
 // Relays lets each answer also travel through n other members, at most 8, for
-// unreliable networks.
+// unreliable networks. Those members could change the answer, or answer in the name
+// of another one.
 func Relays(n int) Option {
 	return func(s *selection) { s.relays = min(max(n, 0), maxRelays) }
 }

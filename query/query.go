@@ -31,7 +31,7 @@ import (
 )
 
 // Queries asks and answers questions for one node. All methods are safe for
-// concurrent use and may be called from callbacks.
+// concurrent use.
 type Queries struct {
 	next     swim.Delegate
 	started  atomic.Pointer[running] // nil before NotifyStart

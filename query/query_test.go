@@ -143,7 +143,7 @@ func TestAnswersThatFail(t *testing.T) {
 				t.Errorf("node-%d: %v, want %q", i, a.Err, want)
 			}
 		}
-		if got["node-0"].Err != nil || got["node-3"].Err != errNotInTime || got["node-5"].Err != errUnhandled {
+		if got["node-0"].Err != nil || got["node-3"].Err != errNotInTime || got["node-5"].Err != ErrUnhandled {
 			t.Errorf("%v", got)
 		}
 		if s := c.queries[0].Stats(); s.Answered != 4 || s.Unanswered != 2 {
@@ -207,5 +207,61 @@ func TestTwoAskAtOnce(t *testing.T) {
 		go func() { second <- c.ask(1, "name") }()
 		c.want(<-first, 0, 0, 1, 2, 3)
 		c.want(<-second, 1, 0, 1, 2, 3)
+	})
+}
+
+// A question does not wait for a member that left before the Delegate was told of
+// its join.
+func TestMemberLeavesBeforeItsJoinIsTold(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var queries []*Queries
+		configure := func(i int, c *swim.Config) {
+			queries = append(queries, New(swim.DelegateFuncs{Event: func(e swim.Event) {
+				if i == 0 && e.Member.Name == "node-1" {
+					time.Sleep(500 * time.Millisecond) // a callback may block
+				}
+			}}))
+			c.Delegate = queries[i].Delegate()
+		}
+		c := swimtest.NewCluster(t, 1, configure)
+		c.Start(configure)
+		c.Start(configure)
+		time.Sleep(50 * time.Millisecond)
+		start := time.Now()
+		answers := queries[0].Ask(t.Context(), "q", nil)
+		if err := c.Nodes[2].Leave(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		_ = c.Nodes[2].Close()
+		for a := range answers {
+			if took := time.Since(start); took > 2*time.Second {
+				t.Errorf("%s took %v: %v", a.From.Name, took, a.Err)
+			}
+		}
+	})
+}
+
+// Each member knows the number of a question, and could answer for another one.
+func TestAnswersInTheNameOfAnother(t *testing.T) {
+	inCluster(t, 3, func(t *testing.T, c *cluster) {
+		c.queries[2].Handle("vote", func(context.Context, swim.Member, []byte) ([]byte, error) {
+			time.Sleep(time.Second)
+			return []byte("no"), nil
+		})
+		answers := c.queries[0].Ask(t.Context(), "vote", nil, To("node-2"))
+		c.queries[0].mu.Lock()
+		id := slices.Collect(maps.Keys(c.queries[0].asked))[0]
+		c.queries[0].mu.Unlock()
+		for _, status := range []byte{done, failed, busy, unhandled} {
+			forged := reply{id: id, status: status, asker: "node-0", origin: "node-2", payload: []byte("yes")}
+			if err := c.Nodes[1].Send(t.Context(), "node-0", forged.append(nil)); err != nil {
+				t.Fatal(err)
+			}
+		}
+		for a := range answers {
+			if string(a.Payload) != "no" || a.Err != nil {
+				t.Errorf("%s answers %q, %v", a.From.Name, a.Payload, a.Err)
+			}
+		}
 	})
 }

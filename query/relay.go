@@ -43,7 +43,7 @@ func (q *Queries) receiveReply(from swim.Member, payload []byte) {
 	case run == nil || !ok:
 		q.counters.dropped.Add(1)
 	case r.asker == run.node.Local().Name:
-		q.receive(&r)
+		q.receive(from.Name, &r)
 	case r.origin == from.Name:
 		q.relay(run, &r, payload)
 	default:

@@ -97,7 +97,7 @@ func (q *Queries) acknowledge(working context.Context, run *running, r reply, re
 // sendPackets sends a reply without a payload, which may be lost.
 func (q *Queries) sendPackets(ctx context.Context, run *running, r *reply, relays int) {
 	if r.asker == r.origin {
-		q.receive(r)
+		q.receive(r.origin, r)
 		return
 	}
 	payload := r.append(nil)
@@ -110,7 +110,7 @@ func (q *Queries) sendPackets(ctx context.Context, run *running, r *reply, relay
 // It returns an error if none of them has confirmed it.
 func (q *Queries) sendAnswer(ctx context.Context, run *running, r *reply, relays int) error {
 	if r.asker == r.origin {
-		q.receive(r)
+		q.receive(r.origin, r)
 		return nil
 	}
 	payload := r.append(nil)

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim"
+	"github.com/swim-go/swim/internal/effort"
 	"github.com/swim-go/swim/swimtest"
 )
 
@@ -54,6 +55,7 @@ func TestFollowNodes(t *testing.T) {
 
 // A new ring makes one snapshot, not one for each member.
 func TestFollowFillsTheRingAtOnce(t *testing.T) {
+	effort.Long(t)
 	synctest.Test(t, func(t *testing.T) {
 		c := swimtest.NewCluster(t, 20, nil)
 		weighed := 0
@@ -178,6 +180,30 @@ func TestSlowReaderOfChanges(t *testing.T) {
 		cancel()
 		if _, ok := <-changes; ok {
 			t.Error("a change after the end of the context")
+		}
+	})
+}
+
+// The ring reads the list of members while their events wait. A member that is on
+// it for that reason alone, and leaves before its event is read, is removed too.
+func TestFollowRemovesMembersThatLeaveAtOnce(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := swimtest.NewCluster(t, 1, nil)
+		r := Follow(t.Context(), c.Nodes[0], Options{Weight: func(swim.Member) int {
+			time.Sleep(50 * time.Millisecond) // stands for the drawing of a large ring
+			return 1
+		}})
+		time.Sleep(time.Second)
+		for range 3 { // the ring is drawn with the first one while the others join
+			c.Start(nil)
+		}
+		time.Sleep(60 * time.Millisecond) // it is drawn with all, and the event of the last one waits
+		if err := c.Nodes[3].Leave(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		time.Sleep(time.Minute)
+		if got := names(r.Snapshot().Members()); got != "node-0 node-1 node-2" {
+			t.Errorf("the ring has %s", got)
 		}
 	})
 }

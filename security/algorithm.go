@@ -63,39 +63,63 @@ func must[T any](value T, err error) T {
 	return value
 }
 
-// aeadBox authenticates the header as associated data. It does not add the
+// xchachaBox authenticates the header as associated data. It does not add the
 // prefix, because the key and the nonce depend on all bytes of the prefix: if
 // one is altered, the message does not open.
-type aeadBox struct {
-	cipher.AEAD
-	nonceAt int // where the nonce begins in the prefix; it ends with the prefix
+type xchachaBox struct{ cipher.AEAD }
+
+func (b *xchachaBox) seal(dst, prefix, plain, header []byte) []byte {
+	return b.Seal(dst, prefix[sessionAt:], plain, header)
 }
 
-func (b *aeadBox) seal(dst, prefix, plain, header []byte) []byte {
-	return b.Seal(dst, prefix[b.nonceAt:], plain, header)
-}
-
-func (b *aeadBox) open(dst, prefix, sealed, header []byte) ([]byte, bool) {
-	plain, err := b.Open(dst, prefix[b.nonceAt:], sealed, header)
+func (b *xchachaBox) open(dst, prefix, sealed, header []byte) ([]byte, bool) {
+	plain, err := b.Open(dst, prefix[sessionAt:], sealed, header)
 	return plain, err == nil
 }
 
 // bindXChaCha uses one key for all sessions: the session is a part of the
 // nonce, which has 24 bytes.
 func bindXChaCha(subkey []byte) sessionCipher {
-	b := &aeadBox{must(chacha20poly1305.NewX(subkey)), sessionAt}
+	b := &xchachaBox{must(chacha20poly1305.NewX(subkey))}
 	return func([]byte) box { return b }
 }
 
+// gcmBox has a nonce of 12 bytes, the salt and the counter. The session is in
+// the key. The time is not in either, so it is authenticated with the header.
+type gcmBox struct{ cipher.AEAD }
+
+func (b *gcmBox) seal(dst, prefix, plain, header []byte) []byte {
+	data := associate(header, prefix)
+	defer associated.Put(data)
+	return b.Seal(dst, prefix[saltAt:timeAt], plain, *data)
+}
+
+func (b *gcmBox) open(dst, prefix, sealed, header []byte) ([]byte, bool) {
+	data := associate(header, prefix)
+	defer associated.Put(data)
+	plain, err := b.Open(dst, prefix[saltAt:timeAt], sealed, *data)
+	return plain, err == nil
+}
+
+// associated has buffers for the associated data of gcmBox.
+var associated = sync.Pool{New: func() any { return new([]byte) }}
+
+// associate returns the header and the time. The time has a fixed length, so no
+// other header and time give the same.
+func associate(header, prefix []byte) *[]byte {
+	data := associated.Get().(*[]byte)
+	*data = append(append((*data)[:0], header...), prefix[timeAt:prefixBytes]...)
+	return data
+}
+
 // bindGCM derives a key for each session. The nonce has 12 bytes, which is too
-// short for a random number, and for a session with a counter. With a key for
-// each session, a counter is enough.
+// short for a session and a salt.
 func bindGCM(subkey []byte) sessionCipher {
 	return func(session []byte) box {
 		// The subkey is uniformly random, so HKDF does not need its
 		// first step.
 		key := must(hkdf.Expand(sha256.New, subkey, "swim session "+string(session), keyBytes))
-		return &aeadBox{must(cipher.NewGCM(must(aes.NewCipher(key)))), counterAt}
+		return &gcmBox{must(cipher.NewGCM(must(aes.NewCipher(key))))}
 	}
 }
 

@@ -23,6 +23,7 @@ type vector struct {
 	Sealer  string `json:"sealer,omitempty"` // empty for a plain packet
 	Key     string `json:"key,omitempty"`
 	Session string `json:"session,omitempty"`
+	Salt    string `json:"salt,omitempty"`
 	Counter uint64 `json:"counter,omitempty"`
 	Time    uint32 `json:"time,omitempty"`
 	Cluster string `json:"cluster"`
@@ -86,7 +87,7 @@ func (v *vector) sealer(t testing.TB) *KeyedSealer {
 		}
 		sealer := s.make(ringOf(t, key))
 		sealer.received.clock.read = func() (int64, time.Duration) { return int64(v.Time), 0 }
-		sealer.random = func(session []byte) { copy(session, unhex(t, v.Session)) }
+		sealer.random = func(b []byte) { copy(b, unhex(t, map[int]string{8: v.Session, 7: v.Salt}[len(b)])) }
 		sealOf(t, sealer, "") // which begins the session
 		sealOf(t, sealer, strings.Repeat(" ", bulkBytes+1))
 		sealer.count(v.Counter - 1)
@@ -133,7 +134,7 @@ func newVectors() []vector {
 		cluster := []string{"", "prod", "schön", strings.Repeat("c", 255)}[i]
 		all = append(all, vector{Cluster: cluster, Plain: hex.EncodeToString(plain)})
 		for j, s := range sealers {
-			key, session := make([]byte, keyBytes), make([]byte, 12)
+			key, session := make([]byte, keyBytes), make([]byte, 15)
 			for k := range key {
 				key[k] = byte(16*i + j + 7*k + 1)
 			}
@@ -141,7 +142,7 @@ func newVectors() []vector {
 				session[k] = byte(31*k + 5*i + j)
 			}
 			all = append(all, vector{
-				Sealer: s.name, Key: hex.EncodeToString(key), Session: hex.EncodeToString(session),
+				Sealer: s.name, Key: hex.EncodeToString(key), Session: hex.EncodeToString(session[:8]), Salt: hex.EncodeToString(session[8:]),
 				Counter: []uint64{1, 2, 1 << 32, sessionMessages}[i],
 				Time:    []uint32{1_700_000_000, 0, 1<<31 + 1, 1<<32 - 1}[i],
 				Cluster: cluster, Plain: hex.EncodeToString(plain),

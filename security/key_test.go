@@ -8,6 +8,8 @@ import (
 	"log/slog"
 	"strings"
 	"testing"
+
+	"github.com/swim-go/swim/internal/effort"
 )
 
 func TestParseKeyReadsWhatSecretWrites(t *testing.T) {
@@ -108,6 +110,7 @@ func TestKeysDoNotShow(t *testing.T) {
 }
 
 func TestKeyFromPassphrase(t *testing.T) {
+	effort.Long(t)
 	// As another implementation of RFC 9106 computes it, too: nodes of all
 	// versions and languages must get the same key.
 	const want = "8ab4c7e4"

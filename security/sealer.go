@@ -15,18 +15,26 @@ import (
 // A sealed message, with numbers in network byte order:
 //
 //	bytes 0-3    key ID
-//	bytes 4-15   session, a random number that the sender chose
-//	bytes 16-23  counter of the messages in the session, from 1
+//	bytes 4-11   session, a random number that the sender chose
+//	bytes 12-18  salt, another random number for each message
+//	bytes 19-23  counter of the messages in the session, from 1
 //	bytes 24-27  time of the sender, in seconds since 1970 modulo 2^32
 //	the body     as long as the message
 //	16 bytes     tag
 //
 // The tag authenticates all of it and the header. The bytes before the body are
 // the prefix.
+//
+// The salt is a part of the nonce for the copies of a process: of a virtual
+// machine that is resumed twice from one snapshot, for example. They continue
+// with the same session and counter, and a nonce that is used twice reveals
+// both messages. The system has fresh random numbers for each message within
+// 0.1 µs; numbers that were read before would be copied too.
 const (
 	sessionAt   = len(keyID{})
-	counterAt   = sessionAt + 12
-	timeAt      = counterAt + 8
+	saltAt      = sessionAt + 8
+	counterAt   = saltAt + 7
+	timeAt      = counterAt + 5
 	prefixBytes = timeAt + 4
 	tagBytes    = 16
 	sealBytes   = prefixBytes + tagBytes
@@ -47,7 +55,7 @@ type KeyedSealer struct {
 
 	mu      sync.Mutex
 	sending [lanes]sending // guarded by mu
-	random  func(session []byte)
+	random  func([]byte)
 }
 
 // NewSealer returns a sealer that encrypts with XChaCha20-Poly1305. Use it
@@ -66,10 +74,21 @@ func newSealer(keys *Keyring, a algorithm) *KeyedSealer {
 	if keys == nil {
 		keys = new(Keyring)
 	}
-	s := &KeyedSealer{keys: keys, algorithm: a, random: func(b []byte) { rand.Read(b) }}
+	s := &KeyedSealer{keys: keys, algorithm: a, random: fresh}
 	s.received.init(systemTime)
 	s.received.retired = func(id keyID) bool { return keys.find(id) == nil }
 	return s
+}
+
+// fresh fills b with random numbers that a copy of this process does not have. A
+// system that does not notice that it was copied too repeats its random numbers
+// for a while, so the time in nanoseconds is mixed in.
+func fresh(b []byte) {
+	rand.Read(b)
+	now := uint64(time.Now().UnixNano())
+	for i := range b {
+		b[i] ^= byte(now >> (8 * (i % 8)))
+	}
 }
 
 // Validate returns an error if the keyring has no key to seal with. swim.Start
@@ -91,6 +110,9 @@ func (s *KeyedSealer) SetMaxSkew(d time.Duration) {
 	d = (min(max(d, leastMaxSkew), mostMaxSkew) + time.Second - 1).Truncate(time.Second)
 	s.received.setMaxSkew(d)
 }
+
+// Prompt reports that Seal never waits, as [swim.Sealer] describes.
+func (*KeyedSealer) Prompt() bool { return true }
 
 // Overhead implements [swim.Sealer].
 func (s *KeyedSealer) Overhead() int { return sealBytes }
@@ -118,14 +140,14 @@ func (s *KeyedSealer) Open(dst, sealed, header []byte) ([]byte, error) {
 	prefix := sealed[:prefixBytes]
 	arrival := arrival{
 		id:      sessionID(prefix[sessionAt:]),
-		counter: binary.BigEndian.Uint64(prefix[counterAt:]),
+		counter: binary.BigEndian.Uint64(prefix[timeAt-8:]) & sessionMessages,
 		time:    binary.BigEndian.Uint32(prefix[timeAt:]),
 		key:     key,
 	}
 	if arrival.box = s.received.box(arrival.id, key); arrival.box == nil {
 		// Anyone can invent a session, so its box is kept only after a
 		// message has proved that the sender has the key.
-		arrival.box = key.ciphers[s.algorithm](prefix[sessionAt:counterAt])
+		arrival.box = key.ciphers[s.algorithm](prefix[sessionAt:saltAt])
 	}
 	plain, ok := arrival.box.open(dst, prefix, sealed[prefixBytes:], header)
 	if !ok {
@@ -140,9 +162,10 @@ func (s *KeyedSealer) Open(dst, sealed, header []byte) ([]byte, error) {
 
 const (
 	// sessionMessages is the maximum number of messages in a session: years
-	// of them. AES-GCM has then encrypted 2^46 blocks with a key, far fewer
-	// than would be needed to distinguish it from a random function.
-	sessionMessages = 1 << 40
+	// of them, and the largest counter. AES-GCM has then encrypted 2^46
+	// blocks with a key, far fewer than would be needed to distinguish it
+	// from a random function.
+	sessionMessages = 1<<40 - 1
 
 	// bulkBytes is the size above which a message is sent in a session of
 	// its own. Such a message is a frame of a stream, which may take
@@ -160,8 +183,7 @@ const (
 // its counter goes forward. Otherwise: if messages 6 to 10 had earlier times
 // than message 5, an attacker could withhold 5, wait until receivers forget the
 // session because of the times of 6 to 10, have it admitted again by 5, and
-// replay 6 to 10. The time is a part of the nonce, because a virtual machine
-// that returns to a snapshot repeats its counters.
+// replay 6 to 10.
 type sending struct {
 	id      sessionID
 	counter uint64
@@ -196,7 +218,10 @@ func (s *KeyedSealer) appendPrefix(dst []byte, plainBytes int) ([]byte, box, err
 	out.counter++
 	dst = append(dst, key.id[:]...)
 	dst = append(dst, out.id[:]...)
+	// The counter leaves the first three of its eight bytes to the salt.
+	dst = append(dst, 0, 0, 0, 0)
 	dst = binary.BigEndian.AppendUint64(dst, out.counter)
+	s.random(dst[len(dst)-timeAt+saltAt:][:counterAt-saltAt])
 	dst = binary.BigEndian.AppendUint32(dst, uint32(now.unix))
 	return dst, out.box, nil
 }

@@ -178,7 +178,7 @@ func TestSealedByTheBook(t *testing.T) {
 			return text, nil
 		},
 		"AESGCM": func(prefix, body []byte) ([]byte, error) {
-			k, err := hkdf.Expand(sha256.New, derive("aes-256-gcm"), "swim session "+string(prefix[4:16]), 32)
+			k, err := hkdf.Expand(sha256.New, derive("aes-256-gcm"), "swim session "+string(prefix[4:12]), 32)
 			if err != nil {
 				return nil, err
 			}
@@ -190,7 +190,7 @@ func TestSealedByTheBook(t *testing.T) {
 			if err != nil {
 				return nil, err
 			}
-			return gcm.Open(nil, prefix[16:28], body, header)
+			return gcm.Open(nil, prefix[12:24], body, slices.Concat(header, prefix[24:28]))
 		},
 		"XChaCha20Poly1305": func(prefix, body []byte) ([]byte, error) {
 			x, err := chacha20poly1305.NewX(derive("xchacha20-poly1305"))

@@ -96,9 +96,9 @@ func (s *KeyedSealer) sessions() (known int, forgotten uint64) {
 }
 
 // The parts of a sealed message.
-func counterOf(sealed []byte) uint64 { return binary.BigEndian.Uint64(sealed[16:]) }
+func counterOf(sealed []byte) uint64 { return binary.BigEndian.Uint64(sealed[16:]) & sessionMessages }
 func stampOf(sealed []byte) uint32   { return binary.BigEndian.Uint32(sealed[24:]) }
-func sessionOf(sealed []byte) string { return fmt.Sprintf("%x", sealed[4:16]) }
+func sessionOf(sealed []byte) string { return fmt.Sprintf("%x", sealed[4:12]) }
 
 // fakeClock is the clock of one machine.
 type fakeClock struct {

@@ -25,7 +25,7 @@ const (
 // sessionID identifies a session. It does not depend on the key: a sender that
 // changes its key keeps its session, so a rotation does not double the table,
 // and does not depend on clocks.
-type sessionID [counterAt - sessionAt]byte
+type sessionID [saltAt - sessionAt]byte
 
 // session is a session of a peer.
 type session struct {

@@ -1,6 +1,7 @@
 package security
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -191,4 +192,31 @@ func TestEachSealerHasItsSession(t *testing.T) {
 	if len(seen) != 100 {
 		t.Errorf("%d sessions of 100 sealers", len(seen))
 	}
+}
+
+// Copies of a running process, such as a virtual machine that is resumed twice
+// from one snapshot, continue with the same session, counter and time, but use
+// no nonce twice.
+func TestCopiesRepeatNoNonce(t *testing.T) {
+	eachSealer(t, func(t *testing.T, sealer func(...Key) *KeyedSealer) {
+		clock := newClock()
+		seen := make(map[string]bool)
+		for range 2 {
+			s := sealer()
+			clock.on(s)
+			random := s.random
+			s.random = func(b []byte) { // the session is from before the snapshot
+				if random(b); len(b) == len(sessionID{}) {
+					copy(b, "the same")
+				}
+			}
+			for i := range 1000 {
+				sealed := sealOf(t, s, strings.Repeat(" ", i%2*(bulkBytes+1)))
+				seen[string(sealed[sessionAt:prefixBytes])] = true
+			}
+		}
+		if len(seen) != 2000 {
+			t.Errorf("%d nonces of 2000 messages", len(seen))
+		}
+	})
 }

@@ -7,6 +7,6 @@
 // [Zoned] is for clusters in several zones: most gossip stays within a zone. To
 // prefer members by other metadata, embed one of them and redefine Pick.
 //
-// A selector belongs to one node, which calls it from one goroutine. The same
+// A selector belongs to one node, which calls it once at a time. The same
 // calls with the same random numbers choose the same members.
 package selector

@@ -4,6 +4,7 @@ import (
 	"math/rand/v2"
 	"testing"
 
+	"github.com/swim-go/swim/internal/effort"
 	"github.com/swim-go/swim/wire"
 )
 
@@ -124,6 +125,7 @@ var churns = []churn{
 // passed-1+r = n-1. Likewise probes+r <= n throughout the next traversal, n
 // being the largest since it began. So m waits n-1 and then n at most.
 func TestPaperRoundRobinBound(t *testing.T) {
+	effort.Long(t)
 	worst := 0.0
 	for _, c := range churns {
 		for seed := range uint64(5) {

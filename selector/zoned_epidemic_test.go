@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/effort"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/internal/sim"
 	"github.com/swim-go/swim/selector"
@@ -53,13 +54,8 @@ func newRegion(seed uint64, sizes []int, zoned func(own string) core.Selector) *
 			r.Start(fmt.Sprintf("%c%c%d", 'a'+zone/26, 'a'+zone%26, i))
 		}
 	}
-	first := r.Nodes()[0].Name
-	for range 2 { // so that the first learn of the last
-		for _, n := range r.Nodes()[1:] {
-			r.Join(n, first)
-		}
-		r.Run(r.Now() + 30*time.Second)
-	}
+	r.Introduce(r.Nodes())
+	r.Run(10 * time.Second)
 	r.OnPacket = func(from *sim.Node, p *core.Packet) {
 		if p.Msg.Kind != protocol.Gossip {
 			return
@@ -74,7 +70,7 @@ func newRegion(seed uint64, sizes []int, zoned func(own string) core.Selector) *
 }
 
 // spread lets a node announce something, and returns how long it takes the last
-// to hear, and how many have not after ten seconds, when gossip has ended.
+// to hear, and how many have not after five seconds, when gossip has ended.
 func (r *region) spread(from *sim.Node, news string) (took time.Duration, missing int) {
 	missing = len(r.Nodes())
 	for _, n := range r.Nodes() {
@@ -90,7 +86,7 @@ func (r *region) spread(from *sim.Node, news string) (took time.Duration, missin
 		}
 	}
 	r.SetMeta(from, news)
-	r.Run(began + 10*time.Second)
+	r.Run(began + 5*time.Second)
 	return took, missing
 }
 
@@ -118,9 +114,10 @@ func inZones(own string) core.Selector { return newNamed(own) }
 // Updates reach all members as fast as with the selector that knows no zones,
 // and costs the links between the zones a quarter.
 func TestZonedEpidemic(t *testing.T) {
+	effort.Long(t)
 	const claims = 20
 	sizes := []int{180, 90, 30}
-	for seed := range uint64(2) {
+	for seed := range uint64(effort.Rounds(1, 2)) {
 		var uniform, zoned outcome
 		newRegion(seed, sizes, nil).announce(claims, &uniform)
 		newRegion(seed, sizes, inZones).announce(claims, &zoned)
@@ -143,6 +140,7 @@ var largeAndLone = append([]int{270, 4, 3, 2}, slices.Repeat([]int{1}, 20)...)
 
 // Members of very small zones hear all there is to hear, be they many or few.
 func TestZonedEpidemicAmongSmallZones(t *testing.T) {
+	effort.Long(t)
 	lone := slices.Repeat([]int{1}, 120)
 	const claims = 40
 	for name, sizes := range map[string][]int{
@@ -150,7 +148,7 @@ func TestZonedEpidemicAmongSmallZones(t *testing.T) {
 		"all of one":       lone[:20],
 		"more than limits": lone,
 	} {
-		for seed := range uint64(2) {
+		for seed := range uint64(effort.Rounds(1, 2)) {
 			var o outcome
 			newRegion(seed, sizes, inZones).announce(claims, &o)
 			if o.missing > 5 {
@@ -163,6 +161,7 @@ func TestZonedEpidemicAmongSmallZones(t *testing.T) {
 // What a quarter of the service does to a lone member: it is left to the
 // digests and syncs.
 func TestEpidemicCheckerCatchesNeglect(t *testing.T) {
+	effort.Long(t)
 	var o outcome
 	r := newRegion(1, largeAndLone, func(own string) core.Selector {
 		return &neglectful{named: newNamed(own), own: own}
@@ -205,7 +204,7 @@ func (s *neglectful) Pick(dst []wire.Ref, n int, purpose wire.Purpose, except wi
 
 // The last of a zone, and a zone that dies whole, partition nothing.
 func TestZonedOutlivesAZone(t *testing.T) {
-	r := newRegion(1, []int{30, 20, 10}, inZones)
+	r := newRegion(2, []int{30, 20, 10}, inZones)
 	var survivor *sim.Node
 	for _, n := range r.Nodes() {
 		switch zone := zoneOfName(n.Name); {

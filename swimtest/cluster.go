@@ -21,6 +21,11 @@ const (
 	awaitLimit = 10 * time.Minute
 	// awaitPause is the time between two checks of a condition.
 	awaitPause = 10 * time.Millisecond
+	// watched is the number of members that a node watches, and watchPauses
+	// the maximum number of pauses until a new cluster does. Nodes without
+	// streams, or with DisableCrashDetection, never do.
+	watched     = 3
+	watchPauses = 20
 )
 
 // Cluster is a cluster of nodes on one network in memory. Call its methods from
@@ -61,9 +66,10 @@ func (l *testLog) end() {
 }
 
 // NewCluster starts n nodes named node-0, node-1 and so on, and returns when
-// all of them know each other. configure may change the configuration of each
-// node, its Transport included; it may be nil. The nodes write warnings and
-// errors to the log of the test, and are closed when it ends.
+// all of them know each other and would notice a killed one at once. configure
+// may change the configuration of each node, its Transport included; it may be
+// nil. The nodes write warnings and errors to the log of the test, and are
+// closed when it ends.
 func NewCluster(t testing.TB, n int, configure func(i int, cfg *swim.Config)) *Cluster {
 	t.Helper()
 	c := &Cluster{Network: transport.NewMemoryNetwork(1), t: t, log: &testLog{t: t}}
@@ -72,7 +78,20 @@ func NewCluster(t testing.TB, n int, configure func(i int, cfg *swim.Config)) *C
 		c.Start(configure)
 	}
 	c.AwaitMembers()
+	c.awaitWatches()
 	return c
+}
+
+// awaitWatches waits until the nodes watch each other. It always waits a little,
+// so that the first packets between them arrive.
+func (c *Cluster) awaitWatches() {
+	want := min(watched, len(c.Nodes)-1)
+	for range watchPauses {
+		time.Sleep(awaitPause)
+		if !slices.ContainsFunc(c.Nodes, func(n *swim.Node) bool { return n.Stats().Watched < want }) {
+			return
+		}
+	}
 }
 
 // Start starts one more node, which joins the others. It does not wait until

@@ -158,8 +158,7 @@ func TestAwaitGivesUp(t *testing.T) {
 }
 
 // The connections of a killed node are closed, and those of a vanished one stay
-// silent. So the other end of a stream notices the first at once, and the
-// second never.
+// silent. So the others know of the first at once, and of the second by probes.
 func TestKillAndVanish(t *testing.T) {
 	for name, end := range map[string]func(c *swimtest.Cluster){
 		"kill":   func(c *swimtest.Cluster) { c.Kill(2) },
@@ -178,7 +177,15 @@ func TestKillAndVanish(t *testing.T) {
 					t.Fatal(err)
 				}
 				defer conn.Close()
+				began := time.Now()
 				end(c)
+				c.AwaitMembers()
+				if took := time.Since(began); (took < time.Second) != (name == "kill") {
+					t.Errorf("known to the others after %v", took)
+				}
+				if m, _ := c.Nodes[0].Member("node-2"); m.State != swim.Failed {
+					t.Errorf("node-2 is %v, want failed", m.State)
+				}
 				if err := conn.SetReadDeadline(time.Now().Add(time.Hour)); err != nil {
 					t.Fatal(err)
 				}
@@ -189,11 +196,22 @@ func TestKillAndVanish(t *testing.T) {
 				if _, err := conn.Read(make([]byte, 1)); !errors.Is(err, want) {
 					t.Errorf("reading from the node returned %v, want %v", err, want)
 				}
-				c.AwaitMembers()
-				if m, _ := c.Nodes[0].Member("node-2"); m.State != swim.Failed {
-					t.Errorf("node-2 is %v, want failed", m.State)
-				}
 			})
+		})
+	}
+}
+
+// A new cluster knows at once of a killed node, as an old one does.
+func TestKillAtOnce(t *testing.T) {
+	for _, size := range []int{2, 5, 32} {
+		synctest.Test(t, func(t *testing.T) {
+			c := swimtest.NewCluster(t, size, nil)
+			began := time.Now()
+			c.Kill(size - 1)
+			c.AwaitMembers()
+			if took := time.Since(began); took > time.Second {
+				t.Errorf("%d nodes: known to the others after %v", size, took)
+			}
 		})
 	}
 }

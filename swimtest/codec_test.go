@@ -11,6 +11,7 @@ import (
 
 	"github.com/swim-go/swim"
 	"github.com/swim-go/swim/codec"
+	"github.com/swim-go/swim/internal/effort"
 	"github.com/swim-go/swim/wire"
 )
 
@@ -65,6 +66,7 @@ var good codec.Msgpack
 var sink []byte // keeps useless allocations from being optimized away
 
 func TestBrokenCodecs(t *testing.T) {
+	effort.Long(t)
 	made := func(c faultyCodec) func(*testing.T) func() swim.Codec {
 		return always(func() swim.Codec { return c })
 	}

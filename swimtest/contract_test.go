@@ -8,6 +8,8 @@ import (
 	"sync"
 	"testing"
 	"testing/synctest"
+
+	"github.com/swim-go/swim/internal/effort"
 )
 
 // broken is a layer with one fault that the suite has to find.
@@ -22,7 +24,8 @@ type broken[L any] struct {
 }
 
 // catches fails t if a broken layer passes its sentence or fails another, and
-// if a sentence finds no broken layer. inBubble runs all checks in virtual
+// if a sentence finds no broken layer. That no other sentence fails is only
+// checked with all repetitions. inBubble runs all checks in virtual
 // time, in which timeouts cost nothing.
 func catches[L any](t *testing.T, sentences []sentence[L], inBubble bool, all []broken[L]) {
 	t.Helper()
@@ -31,6 +34,10 @@ func catches[L any](t *testing.T, sentences []sentence[L], inBubble bool, all []
 		caught[b.sentence] = true
 		t.Run(b.fault, func(t *testing.T) {
 			for _, s := range sentences {
+				want := s.name == b.sentence || slices.Contains(b.also, s.name)
+				if !want && !effort.All() {
+					continue
+				}
 				t.Run(s.name, func(t *testing.T) {
 					w := new(witness)
 					judge := func(t *testing.T) { observe(w, t, &s, b.bind) }
@@ -39,7 +46,6 @@ func catches[L any](t *testing.T, sentences []sentence[L], inBubble bool, all []
 					} else {
 						judge(t)
 					}
-					want := s.name == b.sentence || slices.Contains(b.also, s.name)
 					if w.Failed() != want && !slices.Contains(b.perhaps, s.name) {
 						t.Errorf("failed: %v, want %v; it said:\n%s", w.Failed(), want, w.said())
 					}

@@ -1,6 +1,7 @@
 package swimtest
 
 import (
+	"errors"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -13,7 +14,7 @@ import (
 var nodeSentences = []sentence[delegates]{
 	{
 		name:   "A node can call it",
-		says:   "A panic is recovered and logged.",
+		says:   "A callback that panics or ends its goroutine, as t.FailNow does, is logged and counted, and the next ones are called.",
 		check:  delegateOfNode,
 		bubble: true,
 	},
@@ -44,7 +45,9 @@ func delegateOfNode(t testing.TB, newDelegate delegates) {
 			must(peer.SendPacket(t.Context(), node.Local().Name, p))
 			must(peer.SetAckPayload(p[:min(len(p), 256)]))
 		}
-		must(peer.Send(t.Context(), node.Local().Name, p))
+		if err := peer.Send(t.Context(), node.Local().Name, p); !errors.Is(err, swim.ErrNoDelegate) {
+			must(err)
+		}
 		must(peer.Broadcast(t.Context(), "chat", p))
 		time.Sleep(time.Second)
 	}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim"
+	"github.com/swim-go/swim/internal/effort"
 )
 
 func TestGoodDelegates(t *testing.T) {
@@ -76,6 +77,7 @@ const (
 )
 
 func TestBrokenDelegates(t *testing.T) {
+	effort.Long(t)
 	like := func(alter func(d *faultyDelegate)) func(*testing.T) delegates {
 		return always(func() swim.Delegate { return newFaultyDelegate(alter) })
 	}
@@ -170,7 +172,7 @@ func TestBrokenDelegates(t *testing.T) {
 			}),
 		},
 		{
-			fault: "its state is too large", sentence: "LocalState is small enough",
+			fault: "its state is too large", sentence: "LocalState is small enough", also: []string{aNode},
 			bind: like(func(d *faultyDelegate) {
 				d.local = func(bool) []byte { return bytes.Repeat([]byte("x"), 1<<20+1) }
 			}),

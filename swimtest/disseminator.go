@@ -92,7 +92,7 @@ var disseminatorSentences = []sentence[func() swim.Disseminator]{
 	},
 	{
 		name:   "No method blocks",
-		says:   "It is called by one goroutine and must not block.",
+		says:   "It is called once at a time and must not block.",
 		check:  disseminatorDoesNotBlock,
 		bubble: true,
 	},

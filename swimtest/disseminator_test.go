@@ -6,6 +6,7 @@ import (
 
 	"github.com/swim-go/swim"
 	"github.com/swim-go/swim/disseminator"
+	"github.com/swim-go/swim/internal/effort"
 	"github.com/swim-go/swim/wire"
 )
 
@@ -61,6 +62,7 @@ func endless() swim.Disseminator {
 }
 
 func TestBrokenDisseminators(t *testing.T) {
+	effort.Long(t)
 	like := func(s func() swim.Disseminator) func(*testing.T) func() swim.Disseminator { return always(s) }
 	catches(t, disseminatorSentences, false, []broken[func() swim.Disseminator]{
 		{

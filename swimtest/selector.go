@@ -118,7 +118,7 @@ var selectorSentences = []sentence[func() swim.MemberSelector]{
 	},
 	{
 		name:   "No method blocks",
-		says:   "It is called by one goroutine and must not block.",
+		says:   "It is called once at a time and must not block.",
 		check:  selectorDoesNotBlock,
 		bubble: true,
 	},

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim"
+	"github.com/swim-go/swim/internal/effort"
 	"github.com/swim-go/swim/transport"
 )
 
@@ -90,6 +91,7 @@ func networkOf(alter func(t *testing.T, s *faultyTransport)) func(t *testing.T) 
 }
 
 func TestBrokenTransports(t *testing.T) {
+	effort.Long(t)
 	catches(t, packetSentences, true, []broken[network]{
 		{
 			fault: "large packets are altered", sentence: "Packets arrive unaltered",
@@ -439,6 +441,7 @@ func amongDead(alter func(s *faultyTransport, dead func(addr string) bool)) func
 
 // The number of open files is known only where /proc exists.
 func TestOpenFilesAreFreed(t *testing.T) {
+	effort.Long(t)
 	if openFiles() == 0 {
 		t.Skip("this system does not tell")
 	}

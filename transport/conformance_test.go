@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim"
+	"github.com/swim-go/swim/internal/effort"
 	"github.com/swim-go/swim/swimtest"
 	"github.com/swim-go/swim/transport"
 )
@@ -56,6 +57,7 @@ func TestContract(t *testing.T) {
 // A network that loses every fifth packet, repeats, delays and reorders keeps
 // it too.
 func TestContractOverBadNetwork(t *testing.T) {
+	effort.Long(t)
 	memory := transport.NewMemoryNetwork(1)
 	memory.SetFaults(transport.Faults{
 		Loss: 0.2, Duplicate: 0.2, MaxDelay: 5 * time.Millisecond, Reorder: 0.2,

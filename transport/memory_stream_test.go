@@ -11,6 +11,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/swim-go/swim/internal/effort"
 )
 
 // inBubble runs a test on a virtual clock, with endpoints a and b of a network.
@@ -55,6 +57,7 @@ func TestStreamDelaysAreExact(t *testing.T) {
 // TestStreamDelaysInRealTime: outside of a bubble, the clock advances between
 // two calls of time.Now.
 func TestStreamDelaysInRealTime(t *testing.T) {
+	effort.Long(t)
 	n := NewMemoryNetwork(1)
 	n.SetFaults(Faults{MaxDelay: 50 * time.Microsecond})
 	a, b := listenMemory(t, n, "a"), listenMemory(t, n, "b")

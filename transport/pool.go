@@ -2,6 +2,7 @@ package transport
 
 import (
 	"errors"
+	"net"
 	"net/netip"
 	"sync"
 	"time"
@@ -11,7 +12,7 @@ import (
 var errShed = errors.New("swim: closed to make room for another connection")
 
 // pool has all connections for packets by the address of the peer, and the
-// numbers of other incoming connections.
+// lobby of the other incoming connections.
 type pool struct {
 	mu       sync.Mutex // locked before that of a session
 	dialed   map[netip.AddrPort]*session
@@ -20,8 +21,7 @@ type pool struct {
 	departed departed
 	outgoing gate // limits dialed
 	incoming gate // limits accepted
-	arriving gate // limits incoming connections without a preamble
-	waiting  gate // limits streams that wait to be accepted
+	lobby    lobby
 
 	minIdle    time.Duration // TCPConfig.Timeout
 	nextSearch time.Duration // when to search accepted for an idle session again
@@ -34,8 +34,7 @@ func (p *pool) init(c *TCPConfig) {
 	p.backoffs = make(map[netip.AddrPort]backoff)
 	p.outgoing = newGate(c.MaxOutgoing, c.MaxPerHost)
 	p.incoming = newGate(c.MaxIncoming, c.MaxPerHost)
-	p.arriving = newGate(maxArriving, c.MaxPerHost)
-	p.waiting = newGate(maxWaiting, c.MaxPerHost)
+	p.lobby = newLobby(maxNewcomers, c.MaxPerHost)
 	p.minIdle = c.Timeout
 }
 
@@ -76,8 +75,7 @@ func (p *pool) shedDialed(host netip.Addr, now time.Duration) bool {
 }
 
 // accept adds a session that a peer opened. It returns false if there is no
-// room. For a new session, it closes only sessions that were idle for minIdle:
-// others may be about to send.
+// room.
 func (p *pool) accept(s *session, now time.Duration) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -85,10 +83,10 @@ func (p *pool) accept(s *session, now time.Duration) bool {
 	if !p.incoming.enter(host) {
 		// A search takes long. During a flood there would be no time
 		// for anything else.
-		if p.incoming.crowded(host) || now < p.nextSearch {
+		if now < p.nextSearch {
 			return false
 		}
-		if !p.shed(p.accepted, &p.incoming, host, now-p.minIdle) {
+		if !p.shedAccepted(host, now) {
 			p.nextSearch = now + p.minIdle/8
 			return false
 		}
@@ -99,6 +97,43 @@ func (p *pool) accept(s *session, now time.Duration) bool {
 		former.end(errShed)
 	}
 	p.accepted[s.addr] = s
+	return true
+}
+
+// shedAccepted closes a session that a peer opened, to make room for one from
+// host. Others may be about to send, so it closes only sessions that
+//
+//   - were idle for minIdle,
+//   - have not sent a packet, which an honest peer does at once, or
+//   - are of a network that has more of them than that of host would have.
+//
+// Out of these, it selects one of the network with the most.
+func (p *pool) shedAccepted(host netip.Addr, now time.Duration) bool {
+	crowded, share := p.incoming.crowded(host), p.incoming.networks[networkOf(host)]+1
+	var victim *session
+	var most int
+	var before time.Duration
+	for addr, s := range p.accepted {
+		if crowded && addr.Addr() != host {
+			continue
+		}
+		n := p.incoming.networks[networkOf(addr.Addr())]
+		if n < most {
+			continue
+		}
+		used, idle, silent := s.incomingUse()
+		if !(idle && used <= now-p.minIdle || silent || n > share) {
+			continue
+		}
+		if n > most || used < before {
+			victim, most, before = s, n, used
+		}
+	}
+	if victim == nil {
+		return false
+	}
+	p.drop(victim)
+	victim.end(errShed)
 	return true
 }
 
@@ -169,22 +204,17 @@ func (p *pool) reached(addr netip.AddrPort) {
 	p.departed.remove(addr)
 }
 
-// arrive and arrived count the incoming connections without a preamble.
-func (p *pool) arrive(host netip.Addr) bool { return p.enter(&p.arriving, host) }
-func (p *pool) arrived(host netip.Addr)     { p.leave(&p.arriving, host) }
-
-// wait and waited count the streams that wait to be accepted.
-func (p *pool) wait(host netip.Addr) bool { return p.enter(&p.waiting, host) }
-func (p *pool) waited(host netip.Addr)    { p.leave(&p.waiting, host) }
-
-func (p *pool) enter(g *gate, host netip.Addr) bool {
+// enterLobby adds an incoming connection to the lobby.
+func (p *pool) enterLobby(raw *net.TCPConn, host netip.Addr) *newcomer {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return g.enter(host)
+	return p.lobby.enter(raw, host)
 }
 
-func (p *pool) leave(g *gate, host netip.Addr) {
+// leaveLobby removes a connection from the lobby. It returns false if the
+// connection was closed to make room for another.
+func (p *pool) leaveLobby(n *newcomer) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	g.leave(host)
+	return p.lobby.leave(n)
 }

@@ -2,16 +2,17 @@ package transport
 
 import "net/netip"
 
-// gate limits the number of connections, in total and for each host. It needs a
-// lock.
+// gate limits the number of connections, in total and for each host, and counts
+// those of each network. It needs a lock.
 type gate struct {
 	limit, perHost int
 	n              int
 	hosts          map[netip.Addr]int
+	networks       map[netip.Addr]int
 }
 
 func newGate(limit, perHost int) gate {
-	return gate{limit: limit, perHost: perHost, hosts: make(map[netip.Addr]int)}
+	return gate{limit: limit, perHost: perHost, hosts: make(map[netip.Addr]int), networks: make(map[netip.Addr]int)}
 }
 
 // enter counts a connection, which has to leave later. It returns false if a
@@ -22,6 +23,7 @@ func (g *gate) enter(host netip.Addr) bool {
 	}
 	g.n++
 	g.hosts[host]++
+	g.networks[networkOf(host)]++
 	return true
 }
 
@@ -30,7 +32,6 @@ func (g *gate) crowded(host netip.Addr) bool { return g.hosts[host] >= g.perHost
 
 func (g *gate) leave(host netip.Addr) {
 	g.n--
-	if g.hosts[host]--; g.hosts[host] == 0 {
-		delete(g.hosts, host)
-	}
+	countDown(g.hosts, host)
+	countDown(g.networks, networkOf(host))
 }

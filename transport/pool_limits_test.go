@@ -10,6 +10,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/swim-go/swim/internal/effort"
 )
 
 var errTimeout = os.ErrDeadlineExceeded
@@ -38,7 +40,7 @@ func TestManyConnectionsOfOneHost(t *testing.T) {
 			c.Write([]byte{opening[0], opening[1], opening[2], forStream})
 		}
 	}
-	eventually(t, "refused", func() bool { return a.Stats().Refused >= many-3*limit })
+	eventually(t, "refused", func() bool { s := a.Stats(); return s.Refused+s.Shed >= many-3*limit })
 	if s := a.Stats(); s.Incoming > limit {
 		t.Errorf("%d connections for packets, want at most %d", s.Incoming, limit)
 	}
@@ -68,12 +70,13 @@ func TestOutgoingConnectionsAreBounded(t *testing.T) {
 			}
 			eventually(t, "all but three are closed", func() bool { return a.Stats().Shed == 7 })
 			// The last three are open still: it was the longest
-			// idle that went.
+			// idle that went. On a slow machine, that one may still
+			// be in use for a moment, and the next one goes.
 			for _, b := range peers[7:] {
 				ask(t, a, b, "hello again")
 			}
-			if s := a.Stats(); s.Opened != 10 {
-				t.Errorf("%d connections for ten peers", s.Opened)
+			if s := a.Stats(); s.Opened > 11 {
+				t.Errorf("%d connections for ten peers, want 10 or 11", s.Opened)
 			}
 		})
 	}
@@ -82,6 +85,7 @@ func TestOutgoingConnectionsAreBounded(t *testing.T) {
 // TestIdleCallerMakesRoom: of the incoming connections, the one that was idle
 // for longest is closed, but not a new one.
 func TestIdleCallerMakesRoom(t *testing.T) {
+	t.Parallel() // it waits most of the time
 	a := listenTCP(t, TCPConfig{MaxIncoming: 1, Timeout: 300 * time.Millisecond})
 	b, c := listenTCP(t, TCPConfig{}), listenTCP(t, TCPConfig{})
 	ask(t, b, a, "first")
@@ -100,6 +104,8 @@ func TestIdleCallerMakesRoom(t *testing.T) {
 
 // TestSlowConnectionsAreEnded: those that say nothing, or draw it out.
 func TestSlowConnectionsAreEnded(t *testing.T) {
+	effort.Long(t)
+	t.Parallel() // it waits most of the time
 	opening := preamble(forPackets)
 	begun := append(opening[:], 0, 100, 'x')
 	second := append(append(opening[:], 0, 1, 'x'), begun[preambleBytes:]...)

@@ -122,7 +122,7 @@ func (s *session) arm(c *carrier, last bool) {
 func (s *session) nextCheck() time.Duration {
 	due := s.used + s.idleTimeout()
 	if s.queued > 0 { // it is not idle, and the writer has its own deadline
-		due = max(due, s.t.now()+s.t.config.Timeout)
+		due = max(due, s.t.now()+min(s.t.config.Timeout, s.idleTimeout()))
 	}
 	if s.echoAt != 0 {
 		due = min(due, s.echoAt+s.t.config.Timeout)
@@ -158,7 +158,7 @@ func (s *session) markHeard(packet bool) {
 	s.heard = s.t.now()
 	s.echoAt = 0
 	if packet {
-		s.used = s.heard
+		s.used, s.spoke = s.heard, true
 	}
 }
 

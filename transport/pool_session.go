@@ -7,6 +7,7 @@ import (
 	"net/netip"
 	"os"
 	"sync"
+	"sync/atomic"
 	"time"
 )
 
@@ -30,6 +31,8 @@ type session struct {
 	addr   netip.AddrPort // of the peer
 	from   string         // the text of addr
 	dialed bool
+	// accepted reports that the host of the peer has accepted the connection.
+	accepted atomic.Bool
 
 	ctx  context.Context // ends with the session; its cause is the reason
 	end  context.CancelCauseFunc
@@ -48,6 +51,7 @@ type session struct {
 	used   time.Duration // of the last packet in either direction
 	heard  time.Duration // of the last frame from the peer
 	echoAt time.Duration // of an echo request without a response, or 0
+	spoke  bool          // the peer has sent a packet
 }
 
 func (t *TCP) newSession(addr netip.AddrPort, dialed bool) *session {
@@ -63,7 +67,7 @@ func (t *TCP) newSession(addr netip.AddrPort, dialed bool) *session {
 // open dials and serves the session until its end.
 func (s *session) open() {
 	ctx, cancel := context.WithTimeout(s.ctx, s.t.config.Timeout)
-	c, err := s.t.dial(ctx, s.addr)
+	c, err := s.t.dial(ctx, s.addr, &s.accepted)
 	cancel()
 	if err != nil {
 		s.finish(err, false)
@@ -117,6 +121,14 @@ func (s *session) finish(err error, reached bool) {
 	s.t.ended(s.from, err)
 }
 
+// connecting reports whether the host of the peer has accepted the connection, but
+// its process has not responded yet.
+func (s *session) connecting() bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.dialed && s.heard == 0 && s.accepted.Load()
+}
+
 // idleSince returns the time of the last packet in either direction, and
 // whether the session can be closed: nothing is queued, and the peer has
 // responded. Otherwise a failed attempt to connect would not be noticed.
@@ -124,6 +136,14 @@ func (s *session) idleSince() (used time.Duration, idle bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.used, s.queued == 0 && (s.heard != 0 || !s.dialed)
+}
+
+// incomingUse returns the time of the last packet in either direction, whether
+// nothing is queued, and whether the peer has not sent a packet yet.
+func (s *session) incomingUse() (used time.Duration, idle, silent bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.used, s.queued == 0, !s.spoke
 }
 
 // push queues a packet, or drops it.

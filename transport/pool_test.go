@@ -9,6 +9,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/swim-go/swim/internal/effort"
 )
 
 // deaf listens for connections for packets and calls serve with each.
@@ -118,6 +120,8 @@ func TestSlowPeerIsGivenUp(t *testing.T) {
 // TestPeerThatVanished takes packets and gives no sign of life, as the system
 // of a machine that lost its power seems to. A peer that does give one stays.
 func TestPeerThatVanished(t *testing.T) {
+	effort.Long(t)
+	t.Parallel() // it waits most of the time
 	const timeout = 500 * time.Millisecond
 	a, b := listenTCP(t, TCPConfig{Timeout: timeout}), listenTCP(t, TCPConfig{Timeout: timeout})
 	vanished := deaf(t, func(c net.Conn) {
@@ -146,6 +150,7 @@ func TestPeerThatVanished(t *testing.T) {
 
 // TestRestartedPeerIsFoundAgain: and the time until then costs few dials.
 func TestRestartedPeerIsFoundAgain(t *testing.T) {
+	t.Parallel() // it waits most of the time
 	a, b := listenTCP(t, TCPConfig{}), listenTCP(t, TCPConfig{})
 	ask(t, a, b, "before")
 	b.Close()
@@ -256,6 +261,17 @@ func TestRestsAreBounded(t *testing.T) {
 	}
 }
 
+// A reader that begins to wait while a packet is being written sees that the session is
+// idle soon afterwards, not when the time limit of the writer is over.
+func TestWritingDelaysNoIdleTimeout(t *testing.T) {
+	a := listenTCP(t, TCPConfig{IdleTimeout: 50 * time.Millisecond, Timeout: time.Hour})
+	s := a.newSession(netip.MustParseAddrPort("127.0.0.1:1"), true)
+	s.queued = 1
+	if due := s.nextCheck(); due > a.now()+50*time.Millisecond {
+		t.Errorf("it looks again after %v", due-a.now())
+	}
+}
+
 func TestIdleConnectionsAreClosed(t *testing.T) {
 	none := func(peer string, err error) { t.Errorf("told of %s: %v", peer, err) }
 	a := listenTCP(t, TCPConfig{IdleTimeout: 50 * time.Millisecond, Trouble: none})
@@ -312,10 +328,34 @@ func TestCloseLeavesNothingBehind(t *testing.T) {
 			p.mu.Lock()
 			defer p.mu.Unlock()
 			return len(p.dialed)+len(p.accepted) == 0 &&
-				p.outgoing.n+p.incoming.n+p.arriving.n+p.waiting.n == 0 &&
-				len(p.outgoing.hosts)+len(p.incoming.hosts)+len(p.arriving.hosts)+len(p.waiting.hosts) == 0
+				p.outgoing.n+p.incoming.n+len(p.lobby.newcomers) == 0 &&
+				len(p.outgoing.hosts)+len(p.incoming.hosts)+len(p.lobby.hosts) == 0 &&
+				len(p.outgoing.networks)+len(p.incoming.networks)+len(p.lobby.networks) == 0
 		})
 	}
 	// The callers' own ends are still open.
 	wantBack(t, "open files", openFiles, files+2*len(all))
+}
+
+// A process that is slow to respond is told from a port that refuses connections.
+func TestConnecting(t *testing.T) {
+	a, b := listenTCP(t, TCPConfig{}), listenTCP(t, TCPConfig{})
+	begin := make(chan struct{})
+	slow := deaf(t, func(c net.Conn) {
+		<-begin
+		accepts(c)
+	})
+	for _, to := range []string{slow, b.Addr()} {
+		if a.Connecting(to) {
+			t.Errorf("connecting to %s before the first packet", to)
+		}
+		if err := a.WritePacket([]byte("x"), to); err != nil {
+			t.Fatal(err)
+		}
+	}
+	wantPacket(t, b, "x")
+	eventually(t, "b has responded", func() bool { return !a.Connecting(b.Addr()) })
+	eventually(t, "the host has accepted", func() bool { return a.Connecting(slow) })
+	close(begin)
+	eventually(t, "the process has responded", func() bool { return !a.Connecting(slow) })
 }

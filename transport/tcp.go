@@ -34,14 +34,14 @@ const arrivedPackets = 256
 type TCP struct {
 	config   TCPConfig // with defaults
 	listener *net.TCPListener
-	addr     string       // where peers reach this transport
+	addr     *address.Own // where peers reach this transport
 	source   netip.Addr   // where our connections come from; zero if bound to all addresses
 	secure   *credentials // nil without TLS
 
 	pool     pool
 	packets  chan *arrived
-	room     sync.Pool     // of *arrived
-	streams  chan net.Conn // unbuffered: admit waits until the stream is accepted
+	room     sync.Pool          // of *arrived
+	streams  chan offeredStream // unbuffered: admit waits until the stream is accepted
 	born     time.Time
 	counters tcpCounters
 
@@ -57,7 +57,7 @@ type arrived struct {
 
 // Addr returns the "ip:port" at which other machines most likely reach t, as
 // [UDP.Addr] does.
-func (t *TCP) Addr() string { return t.addr }
+func (t *TCP) Addr() string { return t.addr.String() }
 
 // FromAnyPort reports that packets of a member come from any port of its host,
 // so a node identifies members by their hosts.
@@ -105,6 +105,20 @@ func (t *TCP) WritePacket(p []byte, to string) error {
 		s.push(p)
 	}
 	return err
+}
+
+// Connecting reports whether packets to an "ip:port" still wait for a connection that
+// its host has accepted. On a busy machine, a TLS handshake can take seconds, and a
+// node suspects no member because of that.
+func (t *TCP) Connecting(to string) bool {
+	addr, err := address.Target(to)
+	if err != nil {
+		return false
+	}
+	t.pool.mu.Lock()
+	s := t.pool.dialed[addr]
+	t.pool.mu.Unlock()
+	return s != nil && s.connecting()
 }
 
 // Close closes t and its connections for packets; queued packets are lost.

@@ -11,11 +11,10 @@ import (
 )
 
 const (
-	// maxArriving is the maximum number of incoming connections without a
-	// preamble, including TLS handshakes.
-	maxArriving = 1024
-	// maxWaiting is the maximum number of streams that wait to be accepted.
-	maxWaiting = 256
+	// maxNewcomers is the maximum number of incoming connections without a
+	// preamble, including TLS handshakes, and of streams that wait to be
+	// accepted.
+	maxNewcomers = 512
 
 	// maxAcceptPause is the maximum pause after an error of the system,
 	// such as too many open files.
@@ -32,11 +31,15 @@ func (t *TCP) AcceptStream() (net.Conn, error) {
 	if t.closed() {
 		return nil, errClosed
 	}
-	select {
-	case c := <-t.streams:
-		return c, nil
-	case <-t.closing.Done():
-		return nil, errClosed
+	for {
+		select {
+		case s := <-t.streams:
+			if t.pool.leaveLobby(s.newcomer) {
+				return s.Conn, nil
+			}
+		case <-t.closing.Done():
+			return nil, errClosed
+		}
 	}
 }
 
@@ -53,7 +56,7 @@ func (t *TCP) accept() {
 			return
 		case err != nil:
 			pause = min(max(2*pause, time.Millisecond), maxAcceptPause)
-			t.ended(t.addr, fmt.Errorf("swim: accepting a connection: %w", err))
+			t.ended(t.addr.String(), fmt.Errorf("swim: accepting a connection: %w", err))
 			select {
 			case <-time.After(pause):
 			case <-t.closing.Done():
@@ -63,12 +66,9 @@ func (t *TCP) accept() {
 		}
 		pause = 0
 		peer := addrPort(raw.RemoteAddr())
-		if !t.pool.arrive(peer.Addr()) {
-			t.refuse(raw, peer, errBusy)
-			continue
-		}
+		n := t.pool.enterLobby(raw, peer.Addr())
 		go func() {
-			if err := t.admit(raw, peer); err != nil {
+			if err := t.admit(n, peer); err != nil {
 				t.refuse(raw, peer, err)
 			}
 		}()
@@ -88,16 +88,18 @@ func (t *TCP) refuse(raw *net.TCPConn, peer netip.AddrPort, err error) {
 
 // admit serves a connection for packets until its end, or waits until a stream
 // is accepted. An error means that the connection was not used.
-func (t *TCP) admit(raw *net.TCPConn, peer netip.AddrPort) error {
-	stop := context.AfterFunc(t.closing, func() { _ = raw.Close() })
+func (t *TCP) admit(n *newcomer, peer netip.AddrPort) error {
+	stop := context.AfterFunc(t.closing, func() { _ = n.raw.Close() })
 	defer stop()
-	c, kind, err := t.handshake(raw)
-	t.pool.arrived(peer.Addr())
-	switch {
+	c, kind, err := t.handshake(n.raw)
+	if err == nil && kind == forStream {
+		return t.offer(c, n, stop)
+	}
+	switch stays := t.pool.leaveLobby(n); {
+	case !stays:
+		return errShed
 	case err != nil:
 		return err
-	case kind == forStream:
-		return t.offer(c, peer, stop)
 	case kind != forPackets:
 		return fmt.Errorf("%w: it begins as the answer to one", errPreamble)
 	}
@@ -132,27 +134,33 @@ func (t *TCP) handshake(raw *net.TCPConn) (c *carrier, kind byte, err error) {
 	return c, kind, err
 }
 
+// offeredStream is a stream that waits to be accepted. AcceptStream removes it
+// from the lobby, so that it is not closed afterwards.
+type offeredStream struct {
+	net.Conn
+	newcomer *newcomer
+}
+
 // offer passes a stream to AcceptStream.
-func (t *TCP) offer(c *carrier, peer netip.AddrPort, stop func() bool) error {
-	if !t.pool.wait(peer.Addr()) {
-		return errBusy
-	}
-	defer t.pool.waited(peer.Addr())
+func (t *TCP) offer(c *carrier, n *newcomer, stop func() bool) (err error) {
 	// Close must not close the stream from now on.
 	if !stop() {
-		return errClosed
+		err = errClosed
+	} else if err = c.raw.SetDeadline(time.Time{}); err == nil {
+		timer := time.NewTimer(t.config.Timeout)
+		defer timer.Stop()
+		select {
+		case t.streams <- offeredStream{c.stream(), n}:
+			return nil
+		case <-n.replaced:
+		case <-timer.C:
+			err = fmt.Errorf("%w: the stream was not accepted in time", errBusy)
+		case <-t.closing.Done():
+			err = errClosed
+		}
 	}
-	if err := c.raw.SetDeadline(time.Time{}); err != nil {
-		return err
+	if !t.pool.leaveLobby(n) {
+		return errShed
 	}
-	timer := time.NewTimer(t.config.Timeout)
-	defer timer.Stop()
-	select {
-	case t.streams <- c.stream():
-		return nil
-	case <-timer.C:
-		return fmt.Errorf("%w: the stream was not accepted in time", errBusy)
-	case <-t.closing.Done():
-		return errClosed
-	}
+	return err
 }

@@ -18,19 +18,23 @@ type TCPConfig struct {
 	// 1024.
 	MaxOutgoing int
 	// MaxIncoming is the maximum number of connections for packets that
-	// peers open. For another one, the one that was idle for longest is
-	// closed, if it was idle for Timeout. Otherwise the new one is
-	// rejected. Default 2048.
+	// peers open. For another one, one of the network with the most is
+	// closed: an idle one, one without a packet yet, or any if the network
+	// has more than its share. Otherwise the new one is rejected. An IPv6
+	// network is a /64. Default 2048.
 	MaxIncoming int
 	// MaxPerHost is the maximum number of connections to and from each IP
-	// address. For another one to it, the one that was idle for longest is
-	// closed. Another one from it is rejected. It also limits the streams
-	// that wait to be accepted. Default 256.
+	// address. For another one, the one that was idle for longest is
+	// closed. Another one from it is rejected if none is idle. It also
+	// limits the connections without a purpose yet, such as those in a TLS
+	// handshake, of which the oldest is closed. Default 256.
 	MaxPerHost int
 	// IdleTimeout is the time without packets after which this side closes
 	// a connection that it has opened. Those that peers have opened last
-	// twice as long, so that no packet is sent while the peer closes.
-	// Default 1m.
+	// twice as long, so that no packet is sent while the peer closes. A node
+	// probes each of n other members after 2n seconds on average, and a
+	// closed connection costs it a handshake. Firewalls of large clouds
+	// forget idle ones after 350 seconds. Default 5m.
 	IdleTimeout time.Duration
 	// Timeout is the maximum time to open a connection, to receive the rest
 	// of a packet, to write, and to respond to an echo request. After it,
@@ -49,7 +53,7 @@ func (c TCPConfig) withDefaults() TCPConfig {
 	c.MaxOutgoing = cmp.Or(c.MaxOutgoing, 1024)
 	c.MaxIncoming = cmp.Or(c.MaxIncoming, 2048)
 	c.MaxPerHost = cmp.Or(c.MaxPerHost, 256)
-	c.IdleTimeout = cmp.Or(c.IdleTimeout, time.Minute)
+	c.IdleTimeout = cmp.Or(c.IdleTimeout, 5*time.Minute)
 	c.Timeout = cmp.Or(c.Timeout, 5*time.Second)
 	return c
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net"
 	"net/netip"
+	"sync/atomic"
 	"time"
 
 	"github.com/swim-go/swim/internal/address"
@@ -38,7 +39,7 @@ func (t *TCP) DialStream(ctx context.Context, to string) (net.Conn, error) {
 	defer cancel()
 	defer context.AfterFunc(t.closing, cancel)()
 
-	c, err := t.dial(dialing, addr)
+	c, err := t.dial(dialing, addr, nil)
 	if err == nil {
 		opening := preamble(forStream)
 		_, err = c.Write(opening[:])
@@ -59,15 +60,19 @@ func (t *TCP) DialStream(ctx context.Context, to string) (net.Conn, error) {
 	return nil, fmt.Errorf("swim: opening a stream to %s: %w", to, err)
 }
 
-// dial opens a connection.
-func (t *TCP) dial(ctx context.Context, addr netip.AddrPort) (*carrier, error) {
+// dial opens a connection. accepted, if it is not nil, is set when the host of the
+// peer has accepted it.
+func (t *TCP) dial(ctx context.Context, addr netip.AddrPort, accepted *atomic.Bool) (*carrier, error) {
 	dialer := net.Dialer{KeepAlive: -1}
 	if t.source.IsValid() {
 		dialer.LocalAddr = net.TCPAddrFromAddrPort(netip.AddrPortFrom(t.source, 0))
 	}
-	conn, err := dialer.DialContext(ctx, "tcp", addr.String())
+	conn, err := dialer.DialContext(ctx, "tcp", address.FromLink(addr, t.source).String())
 	if err != nil {
 		return nil, err
+	}
+	if accepted != nil {
+		accepted.Store(true)
 	}
 	raw := conn.(*net.TCPConn)
 	if t.secure == nil {

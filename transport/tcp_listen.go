@@ -23,21 +23,25 @@ func (t *TCP) listen(c TCPConfig) error {
 	if err := c.check(); err != nil {
 		return err
 	}
+	var bound netip.AddrPort
 	l, err := listenOn(c.Bind, func(b address.Bind) (net.Listener, error) {
 		listening := net.ListenConfig{KeepAlive: -1}
-		return listening.Listen(context.Background(), b.Network("tcp"), b.String())
+		l, err := listening.Listen(context.Background(), b.Network("tcp"), b.String())
+		if err == nil {
+			bound = b.Bound(addrPort(l.Addr()))
+		}
+		return l, err
 	})
 	if err != nil {
 		return err
 	}
-	bound := addrPort(l.Addr())
-	t.config, t.listener, t.addr, t.born = c.withDefaults(), l.(*net.TCPListener), address.Reachable(bound).String(), time.Now()
+	t.config, t.listener, t.addr, t.born = c.withDefaults(), l.(*net.TCPListener), address.NewOwn(bound), time.Now()
 	if !bound.Addr().IsUnspecified() {
 		t.source = bound.Addr()
 	}
 	t.pool.init(&t.config)
 	t.packets = make(chan *arrived, arrivedPackets)
-	t.streams = make(chan net.Conn)
+	t.streams = make(chan offeredStream)
 	t.closing, t.end = context.WithCancel(context.Background())
 	go t.accept()
 	return nil

@@ -4,6 +4,8 @@ import (
 	"io"
 	"testing"
 	"time"
+
+	"github.com/swim-go/swim/internal/effort"
 )
 
 func TestStreamsThatWaitAreBounded(t *testing.T) {
@@ -15,15 +17,13 @@ func TestStreamsThatWaitAreBounded(t *testing.T) {
 			t.Fatal(err)
 		}
 		defer out.Close()
-		// One after the other, so that none is refused as one that says
-		// nothing.
-		eventually(t, "waits, or is refused", func() bool {
+		eventually(t, "waits, or replaces another", func() bool {
 			a.pool.mu.Lock()
 			defer a.pool.mu.Unlock()
-			return a.pool.arriving.n == 0 && a.pool.waiting.n == min(i+1, limit)
+			return len(a.pool.lobby.newcomers) == min(i+1, limit)
 		})
 	}
-	eventually(t, "refused", func() bool { return a.Stats().Refused == many-limit })
+	eventually(t, "closed to make room", func() bool { return a.Stats().Shed == many-limit })
 	for range limit {
 		in, err := a.AcceptStream()
 		if err != nil {
@@ -34,11 +34,12 @@ func TestStreamsThatWaitAreBounded(t *testing.T) {
 	eventually(t, "given back", func() bool {
 		a.pool.mu.Lock()
 		defer a.pool.mu.Unlock()
-		return a.pool.waiting.n == 0 && len(a.pool.waiting.hosts) == 0
+		return len(a.pool.lobby.newcomers) == 0
 	})
 }
 
 func TestStreamThatNobodyAccepts(t *testing.T) {
+	t.Parallel() // it waits most of the time
 	a, b := listenTCP(t, TCPConfig{Timeout: 300 * time.Millisecond}), listenTCP(t, TCPConfig{})
 	out, err := b.DialStream(t.Context(), a.Addr())
 	if err != nil {
@@ -51,6 +52,8 @@ func TestStreamThatNobodyAccepts(t *testing.T) {
 
 // TestStreamsHaveNoDeadline: the deadline for the preamble is removed.
 func TestStreamsHaveNoDeadline(t *testing.T) {
+	effort.Long(t)
+	t.Parallel() // it waits most of the time
 	const timeout = 500 * time.Millisecond
 	ca := newAuthority(t)
 	c := ca.config("a")

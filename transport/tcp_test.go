@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim/internal/address"
+	"github.com/swim-go/swim/internal/effort"
 )
 
 // connecting are the kinds of endpoints that carry packets over connections.
@@ -33,6 +34,7 @@ var connecting = []struct {
 // TestConnectionsAreTransports runs the tests that all transports share, but
 // for those that expect the sender of a packet to be the address it listens on.
 func TestConnectionsAreTransports(t *testing.T) {
+	effort.Long(t)
 	all := kinds
 	t.Cleanup(func() { kinds = all })
 	kinds = connecting

@@ -23,8 +23,9 @@ type TLSConfig struct {
 	// The authorities are in RootCAs, and for incoming connections in
 	// ClientCAs, if that is set. GetConfigForClient may return other ones
 	// for each connection. ServerName, if set, is a name that all
-	// certificates must have. MinVersion, ClientAuth and session resumption
-	// are set for you.
+	// certificates must have, whichever side opens the connection: without
+	// it, those of other services of the same authority are accepted.
+	// MinVersion, ClientAuth and session resumption are set for you.
 	TLS *tls.Config
 	// Identity returns the name of a peer from its verified certificate, or
 	// "" if its name is not to be checked: for clusters that share one
@@ -107,6 +108,14 @@ func serverSide(c *tls.Config) *tls.Config {
 	server := common(c)
 	server.ClientAuth = tls.RequireAndVerifyClientCert
 	server.ClientCAs = authorities(c.ClientCAs, c.RootCAs)
+	if c.ServerName != "" { // crypto/tls asks only servers for it
+		server.VerifyConnection = func(s tls.ConnectionState) error {
+			if err := verifyName(s.PeerCertificates, c.ServerName); err != nil || c.VerifyConnection == nil {
+				return err
+			}
+			return c.VerifyConnection(s)
+		}
+	}
 	if c.GetCertificate != nil && len(c.Certificates) > 0 {
 		// Peers send no server name, and then crypto/tls uses the first
 		// of Certificates instead of calling GetCertificate.
@@ -127,6 +136,10 @@ func serverSide(c *tls.Config) *tls.Config {
 			}
 			if err := checkTLS(chosen); err != nil {
 				return nil, err
+			}
+			if chosen.ServerName == "" { // it is a rule for all connections
+				chosen = chosen.Clone()
+				chosen.ServerName = c.ServerName
 			}
 			s := serverSide(chosen)
 			s.GetConfigForClient = nil
@@ -183,6 +196,17 @@ func oneOf(certificates []tls.Certificate, supports func(*tls.Certificate) error
 	}
 	if len(certificates) > 0 {
 		return &certificates[0]
+	}
+	return nil
+}
+
+// verifyName returns an error if the certificate of a peer does not have a name.
+func verifyName(chain []*x509.Certificate, name string) error {
+	if len(chain) == 0 {
+		return errNoCertificate
+	}
+	if err := chain[0].VerifyHostname(name); err != nil {
+		return &tls.CertificateVerificationError{UnverifiedCertificates: chain, Err: err}
 	}
 	return nil
 }

@@ -11,6 +11,8 @@ import (
 	"sync/atomic"
 	"testing"
 	"time"
+
+	"github.com/swim-go/swim/internal/effort"
 )
 
 func TestIdentityOfPacketsAndStreams(t *testing.T) {
@@ -183,15 +185,33 @@ func TestServersOfTLS12AreRefused(t *testing.T) {
 	}
 }
 
+// Whichever side opens the connection, and also with a configuration for each
+// connection that has no name of its own.
 func TestServerNameIsAskedFor(t *testing.T) {
 	ca := newAuthority(t)
-	c := ca.config("a.cluster")
-	c.TLS.ServerName = "b.cluster"
-	a, b, x := listenTLS(t, c), listenTLS(t, ca.config("b.cluster")), listenTLS(t, ca.config("x.cluster"))
-	openStream(t, a, b)
-	var name x509.HostnameError
-	if _, err := a.DialStream(t.Context(), x.Addr()); !errors.As(err, &name) || !errors.Is(err, errUnverified) {
-		t.Errorf("dialed another name: %v", err)
+	named, chosen := ca.config("a.cluster"), ca.config("a.cluster")
+	named.TLS.ServerName, chosen.TLS.ServerName = "second.b.cluster", "b.cluster"
+	each := chosen.TLS.Clone()
+	each.ServerName = ""
+	chosen.TLS.GetConfigForClient = func(*tls.ClientHelloInfo) (*tls.Config, error) { return each, nil }
+	for name, c := range map[string]TLSConfig{"one configuration": named, "one for each connection": chosen} {
+		t.Run(name, func(t *testing.T) {
+			a, b, x := listenTLS(t, c), listenTLS(t, ca.config("b.cluster")), listenTLS(t, ca.config("x.cluster"))
+			openStream(t, a, b)
+			openStream(t, b, a)
+			var wrong x509.HostnameError
+			if _, err := a.DialStream(t.Context(), x.Addr()); !errors.As(err, &wrong) || !errors.Is(err, errUnverified) {
+				t.Errorf("dialed another name: %v", err)
+			}
+			refused := a.Stats().Unverified
+			if err := x.WritePacket([]byte("x"), a.Addr()); err != nil {
+				t.Fatal(err)
+			}
+			eventually(t, "the caller is refused", func() bool { return a.Stats().Unverified == refused+1 })
+			if s := a.Stats(); s.Accepted != 0 {
+				t.Errorf("%+v", s)
+			}
+		})
 	}
 }
 
@@ -238,7 +258,7 @@ func TestSlowHandshakesAreEnded(t *testing.T) {
 	for _, conn := range calls {
 		wantEnded(t, conn)
 	}
-	eventually(t, "counted", func() bool { s := a.Stats(); return s.TimedOut+s.Refused == 8 && s.TimedOut >= 4 })
+	eventually(t, "counted", func() bool { s := a.Stats(); return s.TimedOut+s.Shed == 8 })
 }
 
 func TestCertificatesRotate(t *testing.T) {
@@ -303,6 +323,8 @@ func TestAuthoritiesRotate(t *testing.T) {
 // TestConnectionsAge: a peer has to show its certificate again, at the latest
 // when it expires.
 func TestConnectionsAge(t *testing.T) {
+	effort.Long(t)
+	t.Parallel() // it waits most of the time
 	ca := newAuthority(t)
 	aging := ca.config("a")
 	aging.MaxAge = 300 * time.Millisecond

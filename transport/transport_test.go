@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim/internal/address"
+	"github.com/swim-go/swim/internal/effort"
 )
 
 // either has the methods that all transports share, those of
@@ -221,12 +222,17 @@ func second[T, U any](_ T, _ U, err error) error { return err }
 // TestCloseAtAnyMoment closes an endpoint, twice at once, while everything is
 // done to it, and expects all calls to end with net.ErrClosed.
 func TestCloseAtAnyMoment(t *testing.T) {
+	effort.Long(t)
 	for _, k := range kinds {
 		t.Run(k.name, func(t *testing.T) {
+			a, b := k.pair(t) // the first socket of a process opens files that stay
+			a.Close()
+			b.Close()
 			goroutines, files := runtime.NumGoroutine(), openFiles()
-			for round := range 100 {
+			rounds := effort.Rounds(20, 100)
+			for round := range rounds {
 				a, b := k.pair(t)
-				closeUnderLoad(t, a, b, round)
+				closeUnderLoad(t, a, b, round*100/rounds)
 				a.Close()
 				b.Close()
 			}
@@ -280,8 +286,17 @@ func closeUnderLoad(t *testing.T, a, b either, round int) {
 	}
 }
 
+// startPoller makes the runtime open the files with which it waits for all sockets. It
+// does so with the first one, and keeps them.
+var startPoller = sync.OnceFunc(func() {
+	if l, err := net.Listen("tcp", "127.0.0.1:0"); err == nil {
+		l.Close()
+	}
+})
+
 // openFiles counts the file descriptors of this process where it can.
 func openFiles() int {
+	startPoller()
 	files, _ := os.ReadDir("/proc/self/fd")
 	return len(files)
 }

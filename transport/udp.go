@@ -21,8 +21,8 @@ import (
 type UDP struct {
 	udp    *net.UDPConn
 	tcp    *net.TCPListener
-	addr   string     // where peers reach this transport
-	source netip.Addr // where our streams come from; zero if bound to all addresses
+	addr   *address.Own // where peers reach this transport
+	source netip.Addr   // where our streams come from; zero if bound to all addresses
 
 	senders senders
 	// For extendDeadline.
@@ -37,8 +37,8 @@ type UDP struct {
 // Addr returns the "ip:port" at which other machines most likely reach u. If u
 // is bound to one address, it is that. If u is bound to all, it is an address
 // of the interface with the default route, if there is one, private before
-// public and IPv4 before IPv6. It does not change.
-func (u *UDP) Addr() string { return u.addr }
+// public and IPv4 before IPv6, and changes when the interface gets another one.
+func (u *UDP) Addr() string { return u.addr.String() }
 
 // ReadPacket reads the next datagram into p and returns its length and the
 // "ip:port" of its sender. Datagrams larger than p are truncated; Windows
@@ -73,7 +73,7 @@ func (u *UDP) WritePacket(p []byte, to string) error {
 		return err
 	}
 	u.extendDeadline()
-	if _, err := u.udp.WriteToUDPAddrPort(p, addr); err != nil {
+	if _, err := u.udp.WriteToUDPAddrPort(p, address.FromLink(addr, u.source)); err != nil {
 		return u.explain(err, "sending a packet to "+to)
 	}
 	return nil

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"net"
-	"net/netip"
 	"time"
 
 	"github.com/swim-go/swim/internal/address"
@@ -73,8 +72,8 @@ func openUDP(b address.Bind) (*UDP, error) {
 	growBuffer(udp.SetReadBuffer)
 	growBuffer(udp.SetWriteBuffer)
 
-	bound = netip.AddrPortFrom(bound.Addr().Unmap(), bound.Port())
-	u := &UDP{udp: udp, tcp: tcp, addr: address.Reachable(bound).String(), born: time.Now()}
+	bound = b.Bound(bound)
+	u := &UDP{udp: udp, tcp: tcp, addr: address.NewOwn(bound), born: time.Now()}
 	if !bound.Addr().IsUnspecified() {
 		u.source = bound.Addr()
 	}

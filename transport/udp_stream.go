@@ -29,7 +29,7 @@ func (u *UDP) DialStream(ctx context.Context, to string) (net.Conn, error) {
 	if u.source.IsValid() {
 		dialer.LocalAddr = net.TCPAddrFromAddrPort(netip.AddrPortFrom(u.source, 0))
 	}
-	conn, err := dialer.DialContext(dialing, "tcp", addr.String())
+	conn, err := dialer.DialContext(dialing, "tcp", address.FromLink(addr, u.source).String())
 	switch {
 	case err == nil && !u.closed():
 		return conn, nil

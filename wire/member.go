@@ -50,7 +50,8 @@ func (s State) String() string {
 type Update struct {
 	Member
 	// From is the name of the member that reports a Suspect or Failed
-	// member.
+	// member, or of one that reaches the Alive member, which others
+	// suspected.
 	From string
 	// Age is the number of seconds since a Failed or Left member has gone.
 	Age uint32

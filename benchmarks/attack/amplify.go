@@ -68,7 +68,7 @@ func (p *plan) amplify(ctx context.Context, r *report.Report, quick bool) error 
 	r.Note("Bytes are those of UDP's payload. Each request is sent while %d bytes of new metadata of each of %d members are queued. The largest", newsBytes, newsNodes)
 	r.Note("sum of answers within %v counts. The owner of the forged address has asked for none of them. QUIC allows a factor of 3 before", answerTime)
 	r.Note("an address is validated (RFC 9000, section 8.1).")
-	c, err := p.form(ctx)
+	c, err := p.form(ctx, nil)
 	if err != nil {
 		return err
 	}

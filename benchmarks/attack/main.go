@@ -1,12 +1,14 @@
 // Command attack attacks a live cluster over real sockets on the loopback
 // interface, with floods of packets, streams that send nothing, and requests
 // whose answers are larger than they are. Meanwhile one node is killed, which
-// the others have to detect. The command fails if a running node is suspected.
+// the others have to detect, and others join. The command fails if a running
+// node is suspected, a join fails, or silent or large streams take more than 64
+// MiB of memory.
 //
 // The attacker is no member, but can send packets to the cluster. It makes no
 // false claims about members: only a Sealer protects against those.
 //
-//	go run ./attack                       all attacks on one of 16 nodes, in about three minutes
+//	go run ./attack                       all attacks on one of 16 nodes, in about four minutes
 //	go run ./attack -quick                shorter attacks, in about a minute
 //	go run ./attack -run pings,silent     some attacks
 package main
@@ -36,7 +38,7 @@ func main() {
 	var p plan
 	flag.IntVar(&p.nodes, "nodes", 16, "`number` of nodes, 5 to 256")
 	flag.IntVar(&p.rate, "rate", 100_000, "packets a `second` in a flood, at most 1000000")
-	flag.IntVar(&p.streams, "streams", 300, "`number` of streams that are open at the same time, at most 10000")
+	flag.IntVar(&p.streams, "streams", 2000, "`number` of streams that are open at the same time, at most 10000")
 	names := []string{amplification}
 	for _, a := range attacks {
 		names = append(names, a.name)

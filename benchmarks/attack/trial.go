@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/swim-go/swim"
 	"github.com/swim-go/swim/benchmarks/internal/cluster"
 	"github.com/swim-go/swim/benchmarks/internal/report"
 )
@@ -19,17 +20,25 @@ type attack struct {
 	name, title string
 	// wage attacks until ctx ends.
 	wage func(ctx context.Context, p *plan, v *victim) error
+	// network is that of the cluster, by default UDP without a Sealer.
+	network network
+	// bounded reports that the memory of the process may not grow by more
+	// than maxGrowth. Invented members take some at each of the nodes.
+	bounded bool
 }
 
 // attacks are run in this order, before the amplification.
 var attacks = []attack{
-	{"random", "a flood of random bytes", flood(randomPackets)},
-	{"foreign", "a flood of well-formed packets of another cluster", flood(foreignPackets)},
-	{"pings", "a flood of well-formed pings from an unknown sender", flood(pingPackets)},
-	{"joins", "a flood of requests for the table, in packets", flood(joinPackets)},
-	{"joinstreams", "joins over streams, without end", joinStreams},
-	{"silent", "streams that are opened and send nothing", slowStreams(0)},
-	{"trickle", "streams that send one byte a second", slowStreams(time.Second)},
+	{"random", "a flood of random bytes", flood(randomPackets), nil, false},
+	{"foreign", "a flood of well-formed packets of another cluster", flood(foreignPackets), nil, false},
+	{"pings", "a flood of well-formed pings from an unknown sender", flood(pingPackets), nil, false},
+	{"joins", "a flood of requests for the table, in packets", flood(joinPackets), nil, false},
+	{"joinstreams", "joins over streams, without end", joinStreams, nil, false},
+	{"silent", "streams that send nothing, from four hosts", silentConnections, nil, true},
+	{"trickle", "streams that send one byte a second", slowStreams(time.Second), nil, true},
+	{"silenttcp", "the same as silent over transport.TCP", silentConnections, overTCP, true},
+	{"silenttls", "the same as silent over transport.TLS", silentConnections, overTLS, true},
+	{"unopened", "streams with 16 MiB each from hosts without the key, to nodes with a Sealer", unopenedFrames, sealedNodes, true},
 }
 
 // victim is the node under attack, with counters of the attack.
@@ -51,15 +60,38 @@ const (
 	early = 500 * time.Millisecond
 	// doomed is the index of the node that is killed. The victim is the first.
 	doomed = 3
+	// newcomers is the number of nodes that join during an attack, one after
+	// the other.
+	newcomers = 5
+	// maxGrowth is the maximum growth of the memory of the process, which
+	// includes the attacker's.
+	maxGrowth = 64 << 20
 )
 
-// errAccused is returned if a running node was suspected or declared failed.
-var errAccused = errors.New("nodes that run were accused")
+var (
+	// errAccused is returned if a running node was suspected or declared
+	// failed.
+	errAccused = errors.New("nodes that run were accused")
+	// errGrown is returned if the attack took too much memory.
+	errGrown = errors.New("the memory of the process has grown too much")
+)
 
 // trial attacks a new cluster. The error describes the damage.
 func (p *plan) trial(ctx context.Context, r *report.Report, a *attack) error {
 	r.Title("%s: %s, at one of %d nodes", a.name, a.title, p.nodes)
-	c, err := p.form(ctx)
+	var listen cluster.Listen
+	configure := func(*swim.Config) {}
+	if a.network != nil {
+		l, f, err := a.network()
+		if err != nil {
+			return err
+		}
+		listen = l
+		if f != nil {
+			configure = f
+		}
+	}
+	c, err := p.form(ctx, listen, configure)
 	if err != nil {
 		return err
 	}
@@ -71,7 +103,7 @@ func (p *plan) trial(ctx context.Context, r *report.Report, a *attack) error {
 	heap, goroutines := cluster.HeapBytes(), runtime.NumGoroutine()
 	before, shedBefore, read := c.Usage(), shed(survivors), c.Nodes[0].Stats().PacketsIn
 
-	canary := cluster.StartCanary()
+	canary, grown := cluster.StartCanary(), watchMemory()
 	attacking, stop := context.WithTimeout(ctx, p.length+patience)
 	defer stop()
 	var waging sync.WaitGroup
@@ -81,13 +113,14 @@ func (p *plan) trial(ctx context.Context, r *report.Report, a *attack) error {
 	rest(attacking, early)
 	var joined time.Duration
 	var refused error
-	waging.Go(func() { joined, refused = newcomer(attacking, v.addr) })
+	waging.Go(func() { joined, refused = joinThrough(attacking, v.addr, listen, configure) })
 	_, known, undetected := c.Kill(attacking, doomed)
 	rest(attacking, p.length-time.Since(begin))
 
 	during, open := c.Usage(), c.Nodes[0].Stats().StreamsIn
 	busy, lasted, did := runtime.NumGoroutine()-int(v.own.Load()), time.Since(begin), v.did.Load()
 	rarely, most := canary.Stop()
+	growth := grown.growth()
 	stop()
 	waging.Wait()
 	rest(ctx, calm)
@@ -103,7 +136,7 @@ func (p *plan) trial(ctx context.Context, r *report.Report, a *attack) error {
 		add("kill, known to all", known.Seconds(), "s")
 	}
 	if refused == nil {
-		add("join through the victim", joined.Seconds(), "s")
+		add("slowest of 5 joins through the victim", joined.Seconds(), "s")
 	} else {
 		add("joins through the victim that failed", 1, "")
 	}
@@ -111,6 +144,7 @@ func (p *plan) trial(ctx context.Context, r *report.Report, a *attack) error {
 	add("timers late, 99 %", float64(rarely)/1e6, "ms")
 	add("timers late, longest", float64(most)/1e6, "ms")
 	add("stalls noticed", float64(during.Stalls-before.Stalls), "")
+	add("memory, largest growth, the attack's included", float64(growth)/(1<<20), "MiB")
 	add("heap before", float64(heap)/1024, "KiB")
 	add("heap after", float64(cluster.HeapBytes())/1024, "KiB")
 	add("goroutines before", float64(goroutines), "")
@@ -124,12 +158,15 @@ func (p *plan) trial(ctx context.Context, r *report.Report, a *attack) error {
 	if refused != nil {
 		r.Note("A join through the victim failed: %v.", refused)
 	}
-	return errors.Join(failed, undetected, accused(c))
+	if a.bounded && growth > maxGrowth {
+		failed = errors.Join(failed, fmt.Errorf("%w: by %d MiB", errGrown, growth>>20))
+	}
+	return errors.Join(failed, undetected, refused, accused(c))
 }
 
 // form starts a cluster and waits until all nodes see all.
-func (p *plan) form(ctx context.Context) (*cluster.Cluster, error) {
-	c, err := cluster.Start(ctx, p.nodes, nil)
+func (p *plan) form(ctx context.Context, listen cluster.Listen, configure ...func(*swim.Config)) (*cluster.Cluster, error) {
+	c, err := cluster.Start(ctx, p.nodes, listen, configure...)
 	if err != nil {
 		return nil, err
 	}
@@ -149,19 +186,38 @@ func accused(c *cluster.Cluster) error {
 	return nil
 }
 
-// newcomer joins through the victim, which has to work during an attack, and
-// returns the time.
-func newcomer(ctx context.Context, through string) (time.Duration, error) {
-	node, err := cluster.StartNode(ctx, "newcomer", nil)
-	if err != nil {
-		return 0, err
+// joinThrough lets nodes join through the victim, which has to work during an attack,
+// and returns the longest time. They stay until ctx ends, since their failures
+// would be counted.
+func joinThrough(ctx context.Context, through string, listen cluster.Listen, configure func(*swim.Config)) (slowest time.Duration, err error) {
+	var nodes []*swim.Node
+	defer func() {
+		<-ctx.Done()
+		for _, n := range nodes {
+			_ = n.Close()
+		}
+	}()
+	elsewhere := func(c *swim.Config) {
+		if c.Transport == nil && runtime.GOOS == "linux" { // where loopback has many hosts
+			c.Bind = "127.0.2.1:0"
+		}
 	}
-	defer func() { <-ctx.Done(); _ = node.Close() }() // it stays, since its failure would be counted
-	begin := time.Now()
-	joining, cancel := context.WithTimeout(ctx, patience)
-	defer cancel()
-	err = node.Join(joining, through)
-	return time.Since(begin), err
+	for i := range newcomers {
+		node, err := cluster.StartNode(ctx, fmt.Sprint("newcomer", i), listen, configure, elsewhere)
+		if err != nil {
+			return 0, err
+		}
+		nodes = append(nodes, node)
+		begin := time.Now()
+		joining, cancel := context.WithTimeout(ctx, patience)
+		err = node.Join(joining, through)
+		cancel()
+		if err != nil {
+			return 0, err
+		}
+		slowest = max(slowest, time.Since(begin))
+	}
+	return slowest, nil
 }
 
 func rest(ctx context.Context, d time.Duration) {

@@ -1,9 +1,11 @@
-// Command broadcasts checks that user broadcasts reach all 64 members of a
-// cluster exactly once and in the order of each sender, at a thousand a second,
-// and measures whether they delay the news about members.
+// Command broadcasts checks what becomes of user broadcasts. Over UDP, TCP and
+// TLS and behind an address translator, with and without loss, each member has
+// to get each one once and in order, or be told of the gap, while others join and
+// leave. In a cluster of 64, a thousand a second have to reach all, and must not
+// delay the news about members.
 //
-//	go run ./broadcasts                  everything, in about two minutes
-//	go run ./broadcasts -quick           shorter, in about half a minute
+//	go run ./broadcasts                  everything, in about four minutes
+//	go run ./broadcasts -quick           shorter, in about a minute
 //	go run ./broadcasts -run simulator   one experiment
 //	go run ./broadcasts -run real -rate 1000 -transport udp
 //
@@ -40,7 +42,7 @@ func main() {
 	var f flags
 	flag.IntVar(&f.rate, "rate", 0, "broadcasts a `second` of real nodes; 0 begins with 125 and doubles as long as the machine has capacity")
 	flag.StringVar(&f.transport, "transport", "", "`network` of real nodes, memory or udp; both in turn if empty")
-	o := report.Parse("simulator", "relay", "real")
+	o := report.Parse("contract", "simulator", "relay", "real")
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGINT, syscall.SIGTERM)
 	defer stop()
 	b := &bench{o, report.New(o)}
@@ -70,6 +72,7 @@ func (f *flags) run(ctx context.Context, b *bench) error {
 		return fmt.Errorf("-rate: %d is out of range; use 0 to %d", f.rate, maxRate)
 	}
 	parts := []part{
+		{"contract", pick(b, 40*time.Second, 90*time.Second), func() error { return contracts(ctx, b) }},
 		{"simulator", pick(b, 10*time.Second, time.Minute), func() error { return simulate(b) }},
 		{"relay", 2 * time.Second, func() error { relays(b); return nil }},
 	}

@@ -8,6 +8,7 @@ import (
 	"github.com/swim-go/swim/benchmarks/internal/report"
 	"github.com/swim-go/swim/codec"
 	"github.com/swim-go/swim/disseminator"
+	"github.com/swim-go/swim/internal/broadcast"
 	"github.com/swim-go/swim/internal/core"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/selector"
@@ -42,19 +43,22 @@ type relayed struct {
 const (
 	comesIn   = 250 * time.Microsecond
 	perPacket = 5
+
+	packetBytes = 1390
 )
 
 func relayAddr(i int) string { return fmt.Sprintf("10.0.%d.%d:7946", i>>8, i&255) }
 
-// newRelay returns a Machine that knows the members m0 to m<members-1>.
-func newRelay(members int) *core.Machine {
+// newRelay returns the broadcasts of a node that knows the members m0 to
+// m<members-1>.
+func newRelay(members int) *broadcast.Machine {
 	var c codec.Msgpack
 	params := core.LAN()
-	params.SyncInterval = 0 // it would get no answer
+	params.SyncInterval = 0 // it would get no response
 	m := core.New(core.Config{
 		Params: params, Name: "self", Addr: "10.1.0.0:7946", Epoch: 1, Seed: 1,
 		Selector: new(selector.RoundRobin), Disseminator: new(disseminator.Piggyback),
-		MessageSize: c.Size, UpdateSize: c.UpdateSize, PacketBytes: 1390, Streams: true, MaxMembers: 1 << 16,
+		MessageSize: c.Size, UpdateSize: c.UpdateSize, PacketBytes: packetBytes, Streams: true, MaxMembers: 1 << 16,
 	}, 0)
 	table := make([]wire.Update, members)
 	for i := range table {
@@ -63,7 +67,10 @@ func newRelay(members int) *core.Machine {
 	m.Receive(0, core.Path{Addr: relayAddr(0), Stream: true}, &wire.Message{
 		Kind: protocol.SyncReply, Seq: 1, Sender: wire.Sender{Name: "m0", Epoch: 1}, Updates: table,
 	})
-	return m
+	return broadcast.New(broadcast.Config{
+		Members: m, Interval: params.GossipInterval, Fanout: params.GossipFanout, RetransmitMult: params.RetransmitMult,
+		MessageSize: c.Size, PacketBytes: packetBytes, Streams: true, Limits: broadcast.DefaultLimits(),
+	}, 0)
 }
 
 func measureRelay(members int, length time.Duration) (r relayed) {
@@ -71,7 +78,7 @@ func measureRelay(members int, length time.Duration) (r relayed) {
 	var in wire.Message
 	var data, out []byte
 	m := newRelay(members)
-	fed := wire.Message{Kind: protocol.Gossip, Sender: wire.Sender{Name: "m0", Epoch: 1}}
+	fed := wire.Message{Kind: protocol.Broadcast, Sender: wire.Sender{Name: "m0", Epoch: 1}}
 	for range perPacket {
 		fed.Broadcasts = append(fed.Broadcasts, wire.Broadcast{Origin: "m1", Epoch: 1, Channel: "chat", Payload: make([]byte, payloadBytes)})
 	}
@@ -108,7 +115,7 @@ func measureRelay(members int, length time.Duration) (r relayed) {
 	}
 	took := time.Since(began)
 	times := 3 * len(strconv.Itoa(members+1)) // λ·⌈log10(n+1)⌉
-	passed := float64(m.BroadcastStats().Passed) / float64(times)
+	passed := float64(m.Stats().Passed) / float64(times)
 	r.perSecond, r.packets = passed/length.Seconds(), float64(packets)/length.Seconds()
 	if passed > 0 {
 		r.cost = float64(took.Microseconds()) / passed

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim/benchmarks/internal/report"
+	"github.com/swim-go/swim/internal/broadcast"
 	"github.com/swim-go/swim/internal/core"
 	"github.com/swim-go/swim/internal/sim"
 )
@@ -62,8 +63,8 @@ func printLoad(b *bench, loss float64, quiet, busy *loaded) error {
 	compare("packets of a node", func(l *loaded) float64 { return l.packets }, "/s")
 	compare("bytes of a node", func(l *loaded) float64 { return l.bytes / 1000 }, "KB/s")
 	add("queued at a node, most", float64(busy.most.Waiting), "", "", "")
-	add("queued at a node, most bytes", float64(busy.most.QueueBytes)/1000, "KB", report.Figure(float64(core.DefaultBroadcasting().Others.QueueBytes)/1000), "limit")
-	add("kept for others at a node, most bytes", float64(busy.most.KeptBytes)/1000, "KB", report.Figure(float64(core.DefaultBroadcasting().KeepBytes)/1000), "limit")
+	add("queued at a node, most bytes", float64(busy.most.QueueBytes)/1000, "KB", report.Figure(float64(broadcast.DefaultLimits().QueueBytes)/1000), "limit")
+	add("kept for others at a node, most bytes", float64(busy.most.KeptBytes)/1000, "KB", report.Figure(float64(broadcast.DefaultLimits().KeepBytes)/1000), "limit")
 	add("kept for others, when all is over", float64(busy.left), "", "0", "aim")
 	add("shed because a queue was full", float64(busy.most.Shed), "", "0", "aim")
 	if unknown := quiet.unknown + busy.unknown; unknown > 0 {
@@ -87,8 +88,8 @@ type loaded struct {
 	updates, crashes []time.Duration // the times until all know
 	unknown          int             // changes that are not known to all
 	suspicions       int
-	packets, bytes   float64             // of a node, a second
-	most             core.BroadcastStats // at one node; Shed in all
+	packets, bytes   float64         // of a node, a second
+	most             broadcast.Stats // at one node; Shed in all
 	left             int
 }
 
@@ -114,6 +115,7 @@ func (l *loaded) add(run *loaded) {
 
 func runLoad(l *load) *loaded {
 	s := sim.New(l.seed)
+	s.Broadcasts = broadcast.DefaultLimits()
 	s.Net.StreamTime = sim.StreamTime
 	s.Net.Delay = func(rng *rand.Rand) time.Duration { return time.Duration(50_000 + rng.IntN(50_000)) }
 	index := make(map[string]int)
@@ -125,12 +127,14 @@ func runLoad(l *load) *loaded {
 	s.Net.Loss = l.loss
 
 	r, a, w := new(loaded), newAudience(nodes), newWatch(s)
+	// Nodes that may crash do not count.
+	s.OnBroadcast = func(at *sim.Node, d *broadcast.Delivery) {
+		if i := index[at.Name]; i < nodes && d.Missed == 0 {
+			a.hear(i, d.Payload, s.Now())
+		}
+	}
 	s.OnEvent = func(at *sim.Node, e *core.Event) {
-		switch i := index[at.Name]; {
-		case i >= nodes: // it does not count, since it may crash
-		case e.Kind == core.BroadcastDelivered:
-			a.hear(i, e.Payload, s.Now())
-		case e.Kind == core.Changed:
+		if index[at.Name] < nodes && e.Kind == core.Changed {
 			w.changed(e)
 		}
 	}
@@ -160,7 +164,7 @@ func runLoad(l *load) *loaded {
 	r.tally = a.tally()
 	r.updates, r.crashes, r.unknown, r.suspicions = w.updates, w.crashes, len(w.open), w.suspicions
 	for _, n := range s.Nodes()[:nodes] {
-		stats := n.M.BroadcastStats()
+		stats := n.B.Stats()
 		r.left += stats.Kept
 		r.most.Shed += stats.Shed
 	}
@@ -182,7 +186,7 @@ func speak(s *sim.Sim, a *audience, perSecond int, until time.Duration) {
 // sample updates the maximum sizes of the queues.
 func (r *loaded) sample(s *sim.Sim) {
 	for _, n := range s.Nodes()[:nodes] {
-		b := n.M.BroadcastStats()
+		b := n.B.Stats()
 		r.most.Waiting, r.most.QueueBytes = max(r.most.Waiting, b.Waiting), max(r.most.QueueBytes, b.QueueBytes)
 		r.most.KeptBytes = max(r.most.KeptBytes, b.KeptBytes)
 	}

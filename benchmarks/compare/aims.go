@@ -37,8 +37,12 @@ var aims = []aim{
 	},
 	{
 		name: "64 idle nodes: CPU of each", experiment: "idle", setting: "udp, n=64", metrics: []string{"CPU per node"},
-		why: "an idle node mostly wakes goroutines, and swim wakes three to answer a ping, so that neither decoding nor a slow network delays the protocol; " +
-			"under load this matters less, as the lines above show",
+	},
+	{
+		name: "64 idle nodes: heap of each", experiment: "idle", setting: "udp, n=64", metrics: []string{"heap per node"},
+	},
+	{
+		name: "64 idle nodes: traffic of each", experiment: "idle", setting: "udp, n=64", metrics: []string{"bytes per node"},
 	},
 	{
 		name: "64 idle nodes: garbage of each", experiment: "idle", setting: "udp, n=64", metrics: []string{"garbage per node"}, times: 10,

@@ -35,6 +35,7 @@ func show(r *report.Report, cases []faults.Case, results []faults.Result) bool {
 		calls.Ready = max(calls.Ready, result.Ready)
 		calls.Join = max(calls.Join, result.Join)
 		calls.Leave = max(calls.Leave, result.Leave)
+		calls.Broadcast = max(calls.Broadcast, result.Broadcast)
 		if len(result.Problems) > 0 {
 			failed[cell]++
 		}
@@ -62,7 +63,8 @@ func show(r *report.Report, cases []faults.Case, results []faults.Result) bool {
 		r.Note("%s", strings.TrimRight(line, " "))
 	}
 	r.Note("")
-	r.Note("slowest calls: Ready %.1f s, Join %.1f s, Leave %.1f s", calls.Ready.Seconds(), calls.Join.Seconds(), calls.Leave.Seconds())
+	r.Note("slowest calls: Ready %.1f s, Join %.1f s, Leave %.1f s, Broadcast until all have it %.1f s",
+		calls.Ready.Seconds(), calls.Join.Seconds(), calls.Leave.Seconds(), calls.Broadcast.Seconds())
 	if len(failed) == 0 {
 		return true
 	}

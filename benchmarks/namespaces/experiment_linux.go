@@ -52,7 +52,7 @@ type trial struct {
 	victim           int
 
 	formed, detected, healed time.Duration
-	wrong                    int // failures of reachable nodes, or declared by the node that was cut off
+	wrong                    int // failures of nodes that the reporting node could reach
 	stats                    *swim.Stats
 }
 
@@ -100,7 +100,8 @@ func (t *trial) run(ctx context.Context) error {
 	ended = true
 	l.end(ctx) // so that all events and counters have been read
 	for _, s := range l.heard {
-		if s.kind == swim.EventFailed && (s.by == cut || s.name != cut) {
+		// A node that is cut off for long is right to declare the others failed.
+		if s.kind == swim.EventFailed && s.by != cut && s.name != cut {
 			t.wrong++
 		}
 	}
@@ -116,7 +117,7 @@ func (t *trial) report(r *report.Report) {
 	add("one cluster, by seeds alone, after", t.formed.Seconds(), "s")
 	add("the others hold it for failed after", t.detected.Seconds(), "s")
 	add("one cluster again after", t.healed.Seconds(), "s")
-	add("verdicts on nodes that were reachable, or by the one cut off", float64(t.wrong), "")
+	add("verdicts on nodes that were reachable", float64(t.wrong), "")
 	if s := t.stats; s != nil {
 		add("packets to the one cut off, by UDP", float64(s.PacketsIn), "")
 		add("frames to it, by TCP", float64(s.StreamMessagesIn), "")

@@ -80,7 +80,7 @@ func newTables(running, comparing int, streams bool, seed uint64) *tables {
 	t.Sim = newCluster(ours(p), running, seed, func(s *sim.Sim) {
 		s.Net.Streams = streams
 		s.Configure = func(_ *sim.Node, c *core.Config) {
-			if c.Selector = new(bystander); len(s.Nodes()) > comparing {
+			if c.Selector, c.Neighbours = new(bystander), false; len(s.Nodes()) > comparing {
 				c.SyncInterval = 0
 			}
 		}

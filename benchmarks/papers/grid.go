@@ -69,6 +69,15 @@ func configurations() []configuration {
 	}
 }
 
+// configurations returns those that this run compares.
+func (b *bench) configurations() []configuration {
+	all := configurations()
+	if b.own {
+		return all[len(all)-1:]
+	}
+	return all
+}
+
 // grid has the parameters of Lifeguard's evaluation (section V-C).
 type grid struct {
 	stalled []int           // C
@@ -195,7 +204,7 @@ var latencyMetrics = []string{
 // accuracyGrid repeats the Interval grid of Lifeguard's evaluation, with the same
 // points and seeds for each configuration.
 func accuracyGrid(b *bench) {
-	g, all := newGrid(b), configurations()
+	g, all := newGrid(b), b.configurations()
 	var measured []accuracy
 	parts := []func(){func() { measured = measureAll(b, &g, all, variant{}) }}
 	if b.Wants("E7") {
@@ -215,7 +224,7 @@ func accuracyGrid(b *bench) {
 // detectionGrid repeats the Threshold grid of Lifeguard's evaluation, with the same
 // points and seeds for each configuration.
 func detectionGrid(b *bench) {
-	g, all := newGrid(b), configurations()
+	g, all := newGrid(b), b.configurations()
 	b.Title("E8: detection of stalled members, Threshold grid (Lifeguard, Table V)")
 	conditions(b, &g)
 	b.Note("In the configurations of the paper only stalls of 16.4 and 32.8 s are long enough for a detection, and only the longest for its 99.9 %%.")

@@ -6,6 +6,7 @@
 //	go run ./papers                     everything, with one repetition of each grid, in about 30 minutes
 //	go run ./papers -reps 10 -run E8    the paper's number of repetitions
 //	go run ./papers -run E7 -recv 1ms   with this cost of each message at its receiver
+//	go run ./papers -own -run E7,E8,E9  swim alone, after a change of the protocol
 //	go run ./papers -largest 2000       without the clusters that need gigabytes
 //	go run ./papers -quick              small grids and clusters, in about two minutes
 package main
@@ -27,6 +28,7 @@ type bench struct {
 	*report.Options
 	*report.Report
 	reps, thin, largest int
+	own                 bool
 	receive             time.Duration
 }
 
@@ -71,6 +73,7 @@ func main() {
 	limitMemory()
 	reps := flag.Int("reps", 1, "repetitions of each point of Lifeguard's grids; the paper has 10")
 	thin := flag.Int("thin", 1, "take only each such interval of Lifeguard's Interval grid, and 1/thin of the time")
+	own := flag.Bool("own", false, "run only swim in Lifeguard's grids, not the configurations of the paper")
 	largest := flag.Int("largest", 10000, "the largest cluster of E1, E2 and E20")
 	receive := flag.Duration("recv", 200*time.Microsecond, "what each message costs its receiver in E7's second table")
 	var names []string
@@ -78,7 +81,7 @@ func main() {
 		names = append(names, f.names...)
 	}
 	o := report.Parse(names...)
-	b := &bench{Options: o, Report: report.New(o), reps: max(*reps, 1), thin: max(*thin, 1), largest: *largest, receive: *receive}
+	b := &bench{Options: o, Report: report.New(o), reps: max(*reps, 1), thin: max(*thin, 1), largest: *largest, own: *own, receive: *receive}
 	defer b.Progress.Stop()
 	for f := range progress.Parts(b.Progress, families, b.takes) {
 		if b.takes(f) > 0 {

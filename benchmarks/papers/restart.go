@@ -21,31 +21,43 @@ const (
 	restartSeeds    = 3
 )
 
-// restart crashes half of a cluster at once, and restarts it at once or never.
+// massCrash is the crash of many members at the same time.
+type massCrash struct {
+	crashed int
+	again   bool // they start anew within a second
+}
+
+// restart crashes half of a cluster at once, or all of it but the seeds.
 func restart(b *bench) {
 	n, trials := pick(b, 128, 1000), pick(b, 3, 5)
-	b.Title("restart: half of the members crash at once, and start anew within a second or never")
+	b.Title("restart: many members crash at once, and start anew within a second or never")
 	b.Note("%d members, %v before the crash, 50-100 µs one way, no loss, no cost of CPU. A restarted member has an empty table and joins through one of %d", n, settleTime, restartSeeds)
 	b.Note("that did not crash. A zombie is a crashed member that a table has as live, and a ghost a past life; each table counts. All agree when all")
 	b.Note("tables are equal and true, checked every 100 ms for at most %v. Times are from the crash, and the worst of %d seeds.", restartPatience, trials)
-	for again := range progress.Parts(b.Progress, []bool{true, false}, nil) {
-		setting := fmt.Sprintf("half start anew, N=%d", n)
-		if !again {
-			setting = fmt.Sprintf("half stay dead, N=%d", n)
-		}
+	for c := range progress.Parts(b.Progress, []massCrash{{n / 2, true}, {n - restartSeeds, true}, {n / 2, false}}, nil) {
 		ends := make([]remains, trials)
-		parallel(b.Progress, trials, func(i int) { ends[i] = crashHalf(core.LAN(), n, again, b.seed(170, i)) })
-		printRemains(b, setting, n, again, ends)
+		parallel(b.Progress, trials, func(i int) { ends[i] = c.run(core.LAN(), n, b.seed(170, i)) })
+		printRemains(b, c, n, ends)
 	}
 }
 
-func printRemains(b *bench, setting string, n int, again bool, ends []remains) {
+func (c massCrash) setting(n int) string {
+	switch {
+	case !c.again:
+		return fmt.Sprintf("half stay dead, N=%d", n)
+	case c.crashed == n/2:
+		return fmt.Sprintf("half start anew, N=%d", n)
+	}
+	return fmt.Sprintf("all but %d start anew, N=%d", n-c.crashed, n)
+}
+
+func printRemains(b *bench, c massCrash, n int, ends []remains) {
 	var took []time.Duration
 	var bytes []float64
 	var worst remains
 	agreed, running := 0, n
-	if !again {
-		running = n / 2
+	if !c.again {
+		running = n - c.crashed
 	}
 	for i := range ends {
 		e := &ends[i]
@@ -57,7 +69,7 @@ func printRemains(b *bench, setting string, n int, again bool, ends []remains) {
 		worst.absent, worst.wrong = max(worst.absent, e.absent), max(worst.wrong, e.wrong)
 	}
 	add := func(metric string, value float64, unit, reference string) {
-		b.Add(row("restart", setting, metric, value, unit, reference, "aim"))
+		b.Add(row("restart", c.setting(n), metric, value, unit, reference, "aim"))
 	}
 	add("runs in which all agree", percent(agreed, len(ends)), "%", "100")
 	add("until all agree, mean", report.Mean(took)/1e9, "s", "")
@@ -69,7 +81,7 @@ func printRemains(b *bench, setting string, n int, again bool, ends []remains) {
 	add("bytes per running member until then, mean", report.Mean(bytes), "B", "")
 }
 
-// remains is the result of a crash of half of a cluster.
+// remains is the result of a massCrash.
 type remains struct {
 	agreed                  bool // in time
 	took                    time.Duration
@@ -78,11 +90,11 @@ type remains struct {
 	bytes                   float64
 }
 
-func crashHalf(params core.Params, n int, again bool, seed uint64) (a remains) {
+func (c massCrash) run(params core.Params, n int, seed uint64) (a remains) {
 	s := newCluster(ours(params), n, seed)
 	s.Run(s.Now() + settleTime)
 	order := s.Rand().Perm(n)
-	crashed, survivors := order[:n/2], order[n/2:]
+	crashed, survivors := order[:c.crashed], order[c.crashed:]
 	s.OnEvent = func(_ *sim.Node, e *core.Event) {
 		if e.Kind != core.Changed || e.After.State != wire.Failed || !protocol.Live(e.Before.State) {
 			return
@@ -94,7 +106,7 @@ func crashHalf(params core.Params, n int, again bool, seed uint64) (a remains) {
 	begin, before, pending := s.Now(), total(s), 0
 	for _, i := range crashed {
 		node := s.Nodes()[i]
-		if s.Crash(node); !again {
+		if s.Crash(node); !c.again {
 			continue
 		}
 		pending++

@@ -8,16 +8,16 @@ import (
 	"github.com/swim-go/swim/internal/sim"
 )
 
-// Half of a small cluster crashes. With restarts and without, all agree in time, and no
-// running member is declared failed.
-func TestCrashHalf(t *testing.T) {
-	for _, again := range []bool{true, false} {
-		a := crashHalf(core.LAN(), 24, again, 1)
+// Half of a small cluster crashes, or all but the seeds. With restarts and without, all
+// agree in time, and no running member is declared failed.
+func TestMassCrash(t *testing.T) {
+	for _, c := range []massCrash{{12, true}, {21, true}, {12, false}} {
+		a := c.run(core.LAN(), 24, 1)
 		if !a.agreed || a.took > restartAim || a.zombies+a.ghosts+a.absent > 0 || a.bytes <= 0 {
-			t.Errorf("start anew %v: %+v", again, a)
+			t.Errorf("%+v: %+v", c, a)
 		}
-		if again && a.took < 100*ms || !again && a.took < time.Second {
-			t.Errorf("start anew %v: all agree %v after the crash, before they can know", again, a.took)
+		if c.again && a.took < 100*ms || !c.again && a.took < time.Second {
+			t.Errorf("%+v: all agree %v after the crash, before they can know", c, a.took)
 		}
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/swim-go/swim/benchmarks/internal/cluster"
 	"github.com/swim-go/swim/benchmarks/internal/reference"
 	"github.com/swim-go/swim/internal/core"
 	"github.com/swim-go/swim/internal/protocol"
@@ -100,7 +101,7 @@ func TestMachineFigures(t *testing.T) {
 	if used := cpuTime() - before; used <= 0 || used > time.Minute || sum == 0 {
 		t.Errorf("a hundred million additions take %v", used)
 	}
-	if peak := peakMemory(); peak < 1<<20 || peak > 1<<40 {
+	if peak := cluster.PeakBytes(); peak < 1<<20 || peak > 1<<40 {
 		t.Errorf("the peak is %v bytes", peak)
 	}
 }

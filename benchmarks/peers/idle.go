@@ -24,8 +24,13 @@ func idle(ctx context.Context, b *bench) error {
 	sizes := pick(b, []size{{32, peer.Loopback}}, []size{
 		{8, peer.Loopback}, {32, peer.Loopback}, {64, peer.Loopback}, {128, peer.Loopback}, {256, peer.Loopback}, {256, memory}, {512, memory},
 	})
+	b.Note("Bare sockets send a ping a second and answer it, which is the least that any failure detector costs here.")
 	for s := range progress.Parts(b.Progress, sizes, nil) {
-		errs = append(errs, b.inTurn(ctx, libraries(), func(l peer.Library) error {
+		libs := libraries()
+		if s.network().String() == peer.Loopback().String() {
+			libs = append(libs, new(peer.Bare))
+		}
+		errs = append(errs, b.inTurn(ctx, libs, func(l peer.Library) error {
 			return b.rest(ctx, l, s.network(), s.nodes)
 		}))
 	}

@@ -1,5 +1,6 @@
-// Command peers compares swim with github.com/hashicorp/memberlist. Both do the
-// same work in turn, in one process and through the same harness.
+// Command peers compares swim with github.com/hashicorp/memberlist, and with
+// memberlist's interface over swim, which is named overswim. All do the same work
+// in turn, in one process and through the same harness.
 //
 //	go run ./peers                    everything, in about 50 minutes
 //	go run ./peers -quick             small clusters, in about two minutes
@@ -72,8 +73,11 @@ type bench struct {
 	figures figures
 }
 
-// libraries returns the two libraries with their defaults.
-func libraries() []peer.Library { return []peer.Library{new(peer.Swim), new(peer.Memberlist)} }
+// libraries returns the libraries with their defaults. The last one is
+// memberlist's interface over swim, as programs get it by a replace line.
+func libraries() []peer.Library {
+	return []peer.Library{new(peer.Swim), new(peer.Memberlist), new(peer.OverSwim)}
+}
 
 func main() {
 	b := new(bench)

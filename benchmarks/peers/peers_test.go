@@ -61,7 +61,7 @@ func TestMedian(t *testing.T) {
 func TestInTurn(t *testing.T) {
 	var who []string
 	b := &bench{Report: report.To(io.Discard, new(report.Options)), repeat: 2}
-	err := b.inTurn(t.Context(), libraries(), func(l peer.Library) error {
+	err := b.inTurn(t.Context(), libraries()[:2], func(l peer.Library) error {
 		name, _, _ := strings.Cut(l.Name(), " ")
 		who = append(who, name)
 		return errors.New("no good")

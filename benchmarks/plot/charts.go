@@ -111,4 +111,9 @@ var charts = []chart{
 		name: "peers-kill", title: "A node is killed: known to all others", x: "nodes", y: "s",
 		experiments: []string{"kill"}, metrics: []string{"known to all, mean"}, axis: members,
 	},
+	{
+		name: "crash", title: "Until the others know that a process has ended", x: "s",
+		experiments: []string{"crash"}, floor: 0.01,
+		metrics: []string{"first member, fastest crash", "half of the members", "90 % of the members", "last member, slowest crash"},
+	},
 }

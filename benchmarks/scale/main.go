@@ -6,7 +6,9 @@
 //	go run ./scale            128 nodes, in about two and a half minutes
 //	go run ./scale -quick     32 nodes, in about 20 seconds
 //	go run ./scale -largest   the largest cluster without a false suspicion, in up to ten minutes
-//	go run ./scale -simulator the cost of a node in the simulator, in about half a minute
+//	go run ./scale -simulator the cost of a node in the simulator, in about a minute
+//	go run ./scale -simulator -nodes 20000
+//	                          the same in larger clusters; needs 16 GB of memory
 package main
 
 import (
@@ -28,7 +30,7 @@ import (
 func main() {
 	var f flags
 	flag.IntVar(&f.nodes, "nodes", 0, "`number` of nodes, the maximum with -largest and -simulator; by default 128, 2048 and 2000, or with -quick 32, 64 and 500")
-	flag.DurationVar(&f.idle, "idle", 0, "time for which nodes are idle; by default 2m, or 20s with -largest and -simulator, and less with -quick")
+	flag.DurationVar(&f.idle, "idle", 0, "time for which nodes are idle; by default 2m, 20s with -largest, and less with -quick; with -simulator until each has compared its list once")
 	flag.StringVar(&f.transport, "transport", "", "`network`, udp or memory; by default udp, and both with -largest")
 	flag.BoolVar(&f.largest, "largest", false, "search for the largest cluster without a false suspicion")
 	flag.BoolVar(&f.simulator, "simulator", false, "measure the cost of a node in the simulator")
@@ -64,7 +66,8 @@ func (f *flags) run(ctx context.Context, o *report.Options) error {
 	defer r.Progress.Stop()
 	switch {
 	case f.simulator:
-		simulate(r, o, or(f.nodes, pick(o.Quick, 500, 2000)), or(f.idle, pick(o.Quick, 5*time.Second, 20*time.Second)))
+		signal.Reset(syscall.SIGINT, syscall.SIGTERM) // there is nothing to clean up
+		simulate(r, o, or(f.nodes, pick(o.Quick, 500, 2000)), f.idle)
 		return nil
 	case f.largest:
 		limit := or(f.limit, pick(o.Quick, 30*time.Second, 5*time.Minute))

@@ -3,6 +3,8 @@ package main
 import (
 	"bytes"
 	"encoding/json"
+	"fmt"
+	"os"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -46,7 +48,7 @@ func TestLadderEndsAtTheLargestAskedFor(t *testing.T) {
 	if got := rows["largest, memory: nodes without a false suspicion"]; got != 16 {
 		t.Errorf("largest %v, want 16: %v", got, rows)
 	}
-	if got := rows["largest, memory, n=16: kill, known to all"]; got < 1 || got > 20 {
+	if got := rows["largest, memory, n=16: kill, known to all"]; got <= 0 || got > 20 {
 		t.Errorf("a kill is known after %v s", got)
 	}
 }
@@ -75,9 +77,44 @@ func TestLadderEndsAtItsLimit(t *testing.T) {
 func TestSimulatorForms(t *testing.T) {
 	var lines bytes.Buffer
 	simulateOne(report.To(&lines, &report.Options{JSON: true}), 1, 16, 5*time.Second)
-	for _, want := range []string{`"kill, known to all"`, `"metric":"suspicions","value":0`} {
+	for _, want := range []string{`"a host vanishes, known to all"`, `"metric":"suspicions","value":0`} {
 		if !strings.Contains(lines.String(), want) {
 			t.Errorf("no %s in %s", want, &lines)
+		}
+	}
+}
+
+func TestLargeClustersKnowEachOtherFromTheStart(t *testing.T) {
+	if s := newSimulation(1); !form(s, 50, false) || s.Now() != 0 {
+		t.Errorf("they know each other after %v", s.Now())
+	}
+}
+
+func TestForgettingKeepsListsShort(t *testing.T) {
+	const nodes = 10
+	for forget, most := range map[time.Duration][2]int{time.Hour: {40, 43}, 10 * time.Minute: {nodes, 22}} {
+		if listed := deploy(1, nodes, 31*time.Minute, 10*time.Minute, forget); listed < most[0] || listed > most[1] {
+			t.Errorf("after three deployments a node lists %d members, want %v with ForgetAfter=%v", listed, most, forget)
+		}
+	}
+}
+
+func TestListCosts(t *testing.T) {
+	const n = 1000
+	if l := measureList(n); l.bytes < 20*n || l.bytes > 60*n || l.joined <= 0 {
+		t.Errorf("a list of %d members: %+v", n, l)
+	}
+}
+
+// The calculation uses the defaults that the documentation of Limits says.
+func TestLimitsAreTheDefaults(t *testing.T) {
+	source, err := os.ReadFile("../../config.go")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, want := range []string{fmt.Sprintf("Default %d.", limitMembers), fmt.Sprintf("Default %d MiB.", limitStreamBytes>>20)} {
+		if !bytes.Contains(source, []byte(want)) {
+			t.Errorf("config.go does not say %q", want)
 		}
 	}
 }

@@ -14,6 +14,7 @@ import (
 	"testing"
 
 	"github.com/swim-go/swim"
+	"github.com/swim-go/swim/internal/effort"
 )
 
 // TestMain lets this test program be the example and its nodes.
@@ -27,9 +28,7 @@ func TestMain(m *testing.M) {
 
 func startTwo(t *testing.T) *cluster {
 	t.Helper()
-	if testing.Short() {
-		t.Skip("starts processes")
-	}
+	effort.Long(t)
 	c := newCluster()
 	t.Cleanup(c.end)
 	for _, name := range []string{"a", "b"} {
@@ -80,8 +79,9 @@ func TestNodesEndWithTheirParent(t *testing.T) {
 }
 
 func TestInterruptEndsAllProcesses(t *testing.T) {
-	if testing.Short() || runtime.GOOS == "windows" {
-		t.Skip("starts processes, and Windows cannot interrupt them")
+	effort.Long(t)
+	if runtime.GOOS == "windows" {
+		t.Skip("Windows cannot interrupt processes")
 	}
 	cmd := exec.CommandContext(t.Context(), os.Args[0], "example")
 	stdout, err := cmd.StdoutPipe()

@@ -3,8 +3,7 @@
 // leaves, and the program prints how long it took until all others knew. It
 // exits with 0 only if all nodes agree in the end.
 //
-// It takes about ten seconds, most of them for the killed node: the others
-// suspect it first, and give it time to respond.
+// It takes a few seconds.
 package main
 
 import (
@@ -20,6 +19,11 @@ import (
 
 	"github.com/swim-go/swim"
 )
+
+// quiet is the time for which nothing changes before the crash. The members
+// pass on changes at a limited rate, so a crash right after others is known a
+// little later.
+const quiet = 2 * time.Second
 
 func main() {
 	log.SetFlags(0)
@@ -90,22 +94,22 @@ func update(ctx context.Context, c *cluster) error {
 }
 
 func crash(ctx context.Context, c *cluster) error {
+	select {
+	case <-time.After(quiet):
+	case <-ctx.Done():
+		return ctx.Err()
+	}
 	delta := c.process("delta")
 	c.exclude(delta)
 	began := time.Now()
 	if err := delta.cmd.Process.Kill(); err != nil {
 		return err
 	}
-	suspected, err := c.any(ctx, "suspects delta", func(p *process) bool { return p.members["delta"].State != swim.Alive })
+	known, err := c.all(ctx, "know that delta failed", func(p *process) bool { return p.members["delta"].State == swim.Failed })
 	if err != nil {
 		return err
 	}
-	report("delta is killed (SIGKILL)", "suspected by one", suspected.Sub(began))
-	failed, err := c.all(ctx, "know that delta failed", func(p *process) bool { return p.members["delta"].State == swim.Failed })
-	if err != nil {
-		return err
-	}
-	report("", "declared failed by all", failed.Sub(began))
+	report("delta is killed (SIGKILL)", "known to all", known.Sub(began))
 	return nil
 }
 

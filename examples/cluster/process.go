@@ -120,11 +120,6 @@ func (c *cluster) all(ctx context.Context, what string, holds func(*process) boo
 	})
 }
 
-// any does the same for one of the running nodes.
-func (c *cluster) any(ctx context.Context, what string, holds func(*process) bool) (time.Time, error) {
-	return c.until(ctx, "one "+what, func() bool { return slices.ContainsFunc(c.running, holds) })
-}
-
 func (c *cluster) until(ctx context.Context, what string, holds func() bool) (since time.Time, err error) {
 	since = time.Now()
 	for !holds() {

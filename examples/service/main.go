@@ -1,5 +1,5 @@
-// Service is a replica that reports when it is ready, lists the databases, and
-// leaves its cluster on SIGTERM.
+// Service is a replica that reports when it is ready, shows what is wrong with
+// its cluster, lists the databases, and leaves on SIGTERM.
 package main
 
 import (
@@ -15,17 +15,21 @@ import (
 	"time"
 
 	"github.com/swim-go/swim"
+	"github.com/swim-go/swim/ops/status"
+	"github.com/swim-go/swim/query"
 	"github.com/swim-go/swim/tags"
 )
 
 func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
+	queries := query.New(nil)
 	node, err := swim.Start(swim.Config{
 		Bind:       ":7946",
 		Seeds:      strings.Split(os.Getenv("SEEDS"), ","),
 		MinMembers: 3,
 		Meta:       tags.Encode(map[string]string{"role": "db", "version": "1.2"}),
+		Delegate:   queries.Delegate(),
 		Logger:     slog.Default(),
 	})
 	if err != nil {
@@ -33,6 +37,10 @@ func main() {
 	}
 	defer node.Close()
 
+	// The page for operators, /swim/readyz for Kubernetes, /swim/metrics for
+	// Prometheus.
+	report := status.New(node, queries, status.Options{})
+	http.Handle("/swim/", http.StripPrefix("/swim", report.Handler()))
 	http.HandleFunc("/databases", func(w http.ResponseWriter, _ *http.Request) {
 		dbs := []swim.Member{}
 		for m := range node.All() {
@@ -42,9 +50,6 @@ func main() {
 		}
 		json.NewEncoder(w).Encode(dbs)
 	})
-	if err := node.Ready(ctx); err != nil {
-		log.Fatal(err)
-	}
 	go http.ListenAndServe(":8080", nil)
 
 	<-ctx.Done()

@@ -19,13 +19,18 @@ func Reachable(bound netip.AddrPort) netip.AddrPort {
 	}
 	// If the interfaces cannot be listed, choose returns loopback.
 	interfaces, _ := sockaddr.GetAllInterfaces()
-	// A socket on [::] also accepts IPv4, except where the system separates
-	// the families.
-	want4, want6 := true, bound.Addr().Is6()
+	want4, want6 := families(bound.Addr())
+	return netip.AddrPortFrom(choose(interfaces, defaultInterface(), want4, want6), bound.Port())
+}
+
+// families reports which families a socket on all addresses accepts. One on [::]
+// also accepts IPv4, except where the system separates the two.
+func families(unspecified netip.Addr) (want4, want6 bool) {
+	want4, want6 = true, unspecified.Is6()
 	if runtime.GOOS == "openbsd" || runtime.GOOS == "dragonfly" {
 		want4 = !want6
 	}
-	return netip.AddrPortFrom(choose(interfaces, defaultInterface(), want4, want6), bound.Port())
+	return want4, want6
 }
 
 // defaultInterface returns the name of the interface with the default route, or

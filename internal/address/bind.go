@@ -69,6 +69,17 @@ func (b Bind) Network(prefix string) string {
 	return prefix
 }
 
+// Bound returns the address of a socket that listens on b, which the system says is
+// bound to a. Linux leaves the interface out of the link-local address of a socket
+// that accepts connections.
+func (b Bind) Bound(a netip.AddrPort) netip.AddrPort {
+	ip := a.Addr().Unmap()
+	if ip.Zone() == "" && b.Host.Zone() != "" {
+		ip = ip.WithZone(b.Host.Zone())
+	}
+	return netip.AddrPortFrom(ip, a.Port())
+}
+
 // String returns b as host:port for package net.
 func (b Bind) String() string {
 	host := ""

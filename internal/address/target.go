@@ -32,6 +32,16 @@ func Target(s string) (netip.AddrPort, error) {
 	return netip.AddrPortFrom(ip, a.Port()), nil
 }
 
+// FromLink returns the address that a socket bound to own sends to. A link-local
+// address has the name of an interface in it. The peer that announced the address
+// may have another name for the network that own belongs to.
+func FromLink(to netip.AddrPort, own netip.Addr) netip.AddrPort {
+	if own.Zone() == "" || !to.Addr().IsLinkLocalUnicast() {
+		return to
+	}
+	return netip.AddrPortFrom(to.Addr().WithZone(own.Zone()), to.Port())
+}
+
 var limitedBroadcast = netip.AddrFrom4([4]byte{255, 255, 255, 255})
 
 // notUnicast returns the kind of an address that cannot belong to a peer, or ""

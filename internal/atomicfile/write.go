@@ -12,8 +12,13 @@ import (
 // Write replaces the file at path with one that has the given content and that
 // only its owner may read. If the machine stops at any time, the old or the new
 // file is there, complete: the content is on the disk before the file gets its
-// name, and the name is on the disk before Write returns.
+// name, and the name is on the disk before Write returns. If path is a symbolic
+// link, the file that it leads to is replaced, and not the link.
 func Write(path string, data []byte) error {
+	path, err := follow(path)
+	if err != nil {
+		return err
+	}
 	temp := path + ".tmp"
 	// One that was left behind may have any owner and mode.
 	if err := os.Remove(temp); err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -31,7 +36,30 @@ func Write(path string, data []byte) error {
 		_ = os.Remove(temp)
 		return err
 	}
-	return syncDir(filepath.Dir(path))
+	dir, _ := filepath.Split(path) // not filepath.Dir, for the same reason as in follow
+	return syncDir(dir + ".")
+}
+
+// maxLinks is the maximum number of symbolic links to follow, as on Linux.
+const maxLinks = 40
+
+// follow returns the path that a symbolic link leads to. There may be no file
+// yet, so filepath.EvalSymlinks does not do.
+func follow(path string) (string, error) {
+	for range maxLinks {
+		target, err := os.Readlink(path)
+		if err != nil { // it is not a link
+			return path, nil
+		}
+		if !filepath.IsAbs(target) {
+			// Not filepath.Join: it removes "..", and with it a
+			// directory that may be a link too.
+			dir, _ := filepath.Split(path)
+			target = dir + target
+		}
+		path = target
+	}
+	return "", &fs.PathError{Op: "write", Path: path, Err: errors.New("too many symbolic links")}
 }
 
 // syncDir writes the names in a directory to the disk. Windows cannot do that

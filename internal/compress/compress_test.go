@@ -11,6 +11,7 @@ import (
 	"github.com/klauspost/compress/zstd"
 
 	"github.com/swim-go/swim/internal/compress"
+	"github.com/swim-go/swim/internal/effort"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/wire"
 )
@@ -169,6 +170,7 @@ func TestFallsBackToS2(t *testing.T) {
 // TestRealTables checks that MaxRatio does not affect real tables: the names,
 // addresses and epochs of their rows differ, and everything else may be equal.
 func TestRealTables(t *testing.T) {
+	effort.Long(t)
 	for _, meta := range []string{"", "rack=12", strings.Repeat("role=web,zone=eu-1,", 27)[:512]} {
 		rng := rand.New(rand.NewPCG(*seed, 5))
 		m := wire.Message{Kind: protocol.Sync, Sender: alice, Updates: claims(10_000)}

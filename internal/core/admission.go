@@ -83,16 +83,16 @@ func (m *Machine) reservedBytes(msg *wire.Message) int {
 // only reported.
 func (m *Machine) receiveRefusal(from Path, msg *wire.Message) {
 	reason := string(msg.Payload[:min(len(msg.Payload), protocol.MaxReasonBytes)])
-	i := m.joins.find(msg.Seq)
+	i := m.joins.find(msg.Seq, from.Stream)
 	if msg.Seq == 0 || i < 0 {
 		m.event(Event{Kind: Refused, By: m.keepName(msg.Sender.Name), Text: reason})
 		return
 	}
-	if m.cfg.Streams && !from.Stream {
+	j := m.joins.pending[i]
+	if !j.packets && !from.Stream {
 		m.stats.MessagesRefused++
 		return
 	}
-	j := m.joins.pending[i]
 	m.endJoin(i, Refused, m.keepName(msg.Sender.Name))
 	if !j.periodic {
 		m.out.events[len(m.out.events)-1].Text = reason
@@ -135,6 +135,7 @@ func (m *Machine) suspectDeparture(ref wire.Ref, u *wire.Update, spread bool) {
 		told.Member = m.table.member(ref)
 		told.State, told.From = wire.Left, ""
 		m.disseminate(told)
+		m.hurry()
 	}
 }
 

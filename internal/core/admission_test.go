@@ -347,7 +347,11 @@ func TestAllAnswersTogetherAreBriefForAnyReason(t *testing.T) {
 			count := func(ps []core.Packet) {
 				for _, p := range ps {
 					if p.To == "victim" {
-						answered += b.codec.Size(p.Msg)
+						answer, err := b.codec.Append(nil, p.Msg)
+						if err != nil {
+							t.Fatal(err)
+						}
+						answered += len(answer)
 					}
 				}
 			}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim/internal/protocol"
+	"github.com/swim-go/swim/internal/sim"
 	"github.com/swim-go/swim/wire"
 )
 
@@ -18,11 +19,11 @@ func (b *bench) answers(agreeing bool) string {
 			if s.Msg.Kind != protocol.Ping {
 				continue
 			}
-			digest := s.Msg.Digest
+			digest := s.Msg.Cursor
 			if !agreeing {
 				digest++
 			}
-			b.receive(s.Msg.Target, wire.Message{Kind: protocol.Ack, Seq: s.Msg.Seq, Target: s.Msg.Target, Digest: digest})
+			b.receive(s.Msg.Target, wire.Message{Kind: protocol.Ack, Seq: s.Msg.Seq, Target: s.Msg.Target, Cursor: digest})
 			return s.Msg.Target
 		}
 	}
@@ -82,12 +83,50 @@ func TestAgreementIsOfDistinctMembers(t *testing.T) {
 	for answered := 0; answered < 2; {
 		for _, p := range b.until(b.now + 10*time.Millisecond) {
 			if p.Msg.Kind == protocol.Ping && p.Msg.Target == "b" { // c is silent
-				b.receive("b", wire.Message{Kind: protocol.Ack, Seq: p.Msg.Seq, Target: "b", Digest: p.Msg.Digest})
+				b.receive("b", wire.Message{Kind: protocol.Ack, Seq: p.Msg.Seq, Target: "b", Cursor: p.Msg.Cursor})
 				answered++
 			}
 		}
 	}
 	if b.m.Agrees() {
 		t.Error("one member who answers twice is enough where there are two")
+	}
+}
+
+// Two members without a path between them agree through a relay, which forwards
+// the digest of the other one.
+func TestAgreementThroughRelays(t *testing.T) {
+	for _, size := range []int{3, 4, 8} {
+		s := sim.New(uint64(size))
+		clusterOf(t, s, size)
+		s.Net.Block("n0", "n1")
+		s.Net.Block("n1", "n0")
+		s.Node("n2").M.SetMeta(s.Now(), "new") // ends earlier agreement
+		s.Run(s.Now() + time.Duration(size+3)*time.Second)
+		for _, name := range []string{"n0", "n1"} {
+			if n := s.Node(name); !n.M.Agrees() {
+				have, want, differs := n.M.Agreement()
+				t.Errorf("of %d, %s agrees with %d, want %d; %q differs", size, name, have, want, differs)
+			}
+		}
+	}
+}
+
+// An ack without a digest has that of its ping. If the view of this node changed between
+// the pings of a probe, it says nothing: the ack may be the response to either.
+func TestLateAckDoesNotAgree(t *testing.T) {
+	for _, changes := range []bool{false, true} {
+		b := newBench(t)
+		b.meet("x")
+		ping := b.next(protocol.Ping)
+		if changes {
+			b.m.SetMeta(b.now, "changed")
+		}
+		for again := ping; !again.Stream; again = b.next(protocol.Ping) {
+		}
+		b.receive("x", wire.Message{Kind: protocol.Ack, Seq: ping.Msg.Seq})
+		if agrees := b.m.Agrees(); agrees == changes {
+			t.Errorf("the view has changed: %v; the member agrees: %v", changes, agrees)
+		}
 	}
 }

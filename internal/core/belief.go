@@ -26,12 +26,13 @@ func (m *Machine) applyClaim(u *wire.Update, fromSync, spread bool) {
 		return
 	}
 	claim := *u
-	if fromSync && u.State == wire.Failed && protocol.Live(m.table.rows[ref].state) {
+	if u.State == wire.Failed && protocol.Live(m.table.rows[ref].state) && (fromSync || m.lostWithin(u.From, cutPeriods)) {
 		// After a partition, each half has declared the other one
 		// failed. If both believed that when they meet again, all
 		// members would be failed. A suspicion can be refuted (H6). It
 		// has no accuser, because no member has probed the suspect just
-		// now (H13).
+		// now (H13). A verdict may also end in the moment in which they
+		// meet, and come as gossip.
 		claim.State, claim.From = wire.Suspect, ""
 	}
 	before := m.table.member(ref)
@@ -52,6 +53,10 @@ func (m *Machine) applyClaim(u *wire.Update, fromSync, spread bool) {
 	}
 }
 
+// cutPeriods is the number of periods for which the verdicts of a member that has
+// returned may be from the time in which it was cut off.
+const cutPeriods = 5
+
 // heardReason returns the reason for a state that another node reports. Alive
 // and Left come from the member itself, the others from an accuser.
 func heardReason(s wire.State) protocol.Reason {
@@ -69,6 +74,10 @@ func (m *Machine) addMember(u *wire.Update, spread bool) {
 		return
 	}
 	if !m.admits(u) {
+		return
+	}
+	if spread && m.isForgotten(u) {
+		m.askForgotten(u)
 		return
 	}
 	if m.table.size() >= m.cfg.MaxMembers {
@@ -112,20 +121,36 @@ func (m *Machine) setState(ref wire.Ref, u *wire.Update, reason protocol.Reason,
 	if protocol.ValidState(r.state) {
 		before = m.table.member(ref)
 	}
-	by := m.keepName(u.From)
+	from := m.keepName(u.From)
+	by := from
+	if u.State == wire.Alive {
+		by = "" // it is no accuser
+		m.noteWitness(ref, from)
+	}
 	m.table.digest -= r.digest()
 	if identity := identityOf(u); *r.identity != identity {
 		if r.identity.Addr != identity.Addr {
 			r.roundTrip, r.deviation = 0, 0 // the member has moved, perhaps to another site
 		}
-		r.identity = m.keepIdentity(identity)
+		if r.identity.Addr != identity.Addr || r.identity.Epoch != identity.Epoch {
+			r.flags &^= streamsBlocked | packetsBlocked // perhaps because of that
+		}
+		r.identity, r.refuses = m.keepIdentity(identity), false
+	}
+	if r.state == wire.Failed && protocol.Live(u.State) {
+		r.flags.set(returned, before.Epoch == u.Epoch)
+	}
+	if u.State == wire.Failed {
+		r.flags.set(declared, u.From == m.cfg.Name)
 	}
 	m.table.count(r.state, -1)
 	m.table.count(u.State, +1)
-	r.incarnation, r.state, r.changed = u.Incarnation, u.State, m.now
+	r.incarnation, r.state = u.Incarnation, u.State
 	m.table.digest += r.digest()
-	if !protocol.Live(u.State) {
-		r.changed = m.goneSince(u)
+	if protocol.Live(u.State) {
+		m.table.noteChange(ref, m.now)
+	} else {
+		m.table.noteChange(ref, m.goneSince(u))
 		m.scheduleSweep()
 		m.scheduleReconnect()
 	}
@@ -133,15 +158,47 @@ func (m *Machine) setState(ref wire.Ref, u *wire.Update, reason protocol.Reason,
 	m.stats.ClaimsApplied++
 
 	m.updateSelector(ref, &before, &after)
+	m.noteNeighbour(ref)
+	if !protocol.Live(after.State) || before.Epoch != after.Epoch {
+		m.forsake()
+	}
 	if after.State == wire.Suspect {
 		m.startSuspicion(ref, by)
 	} else {
 		m.stopSuspicion(ref)
 	}
-	m.event(Event{Kind: Changed, Before: before, After: after, Reason: explain(&before, &after, reason), By: by})
+	m.reportChange(ref, before, reason, by)
 	if spread {
-		m.disseminate(wire.Update{Member: after, From: by, Age: u.Age})
+		m.disseminate(wire.Update{Member: after, From: from, Age: u.Age})
+		if after.State == wire.Left || after.State == wire.Failed && before.State != wire.Suspect {
+			m.hurry()
+		}
 	}
+}
+
+// reportChange tells the users of this node that the row of a member has changed. before is
+// what it was. While the users see a state of their own, they do not see that of the row.
+func (m *Machine) reportChange(ref wire.Ref, before wire.Member, reason protocol.Reason, by string) {
+	r, after := &m.table.rows[ref], m.table.member(ref)
+	shown := after
+	if r.private != 0 {
+		before.State = r.private
+		if r.private == wire.Failed && after.State == wire.Suspect {
+			shown.State = wire.Failed // a suspicion is no sign of life
+		} else {
+			m.setPrivate(ref, 0)
+		}
+	}
+	if before == shown {
+		return
+	}
+	if before.State == wire.Failed && after.State == wire.Alive && before.Epoch == after.Epoch &&
+		(m.in.sender == after.Name || r.flags.has(declared)) {
+		m.tellVerdict(ref, before.Incarnation)
+	}
+	m.event(Event{
+		Kind: Changed, Before: before, After: shown, Reason: explain(&before, &after, reason), By: by, Private: r.private != 0,
+	})
 }
 
 // explain adjusts the reason of a change to the previous state.
@@ -191,6 +248,11 @@ func (m *Machine) keepName(name string) string {
 // claim returns the local state of a member as an update.
 func (m *Machine) claim(ref wire.Ref) wire.Update {
 	u := wire.Update{Member: m.table.member(ref)}
+	if ref == wire.Self && m.isOut() {
+		u.State, u.Incarnation = wire.Failed, m.probation.incarnation
+		u.Age = uint32((m.now - m.probation.declaredAt + time.Second - 1) / time.Second)
+		return u
+	}
 	switch u.State {
 	case wire.Suspect:
 		if s := m.suspicions.of(ref); s != nil {
@@ -199,7 +261,7 @@ func (m *Machine) claim(ref wire.Ref) wire.Update {
 	case wire.Failed, wire.Left:
 		// Rounded up. Otherwise a tombstone would become younger each
 		// time that it is sent.
-		u.Age = uint32((max(m.now-m.table.rows[ref].changed, 0) + time.Second - 1) / time.Second)
+		u.Age = uint32((max(m.now-m.table.changed[ref], 0) + time.Second - 1) / time.Second)
 	}
 	return u
 }

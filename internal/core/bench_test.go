@@ -85,10 +85,12 @@ func BenchmarkJoinOf5000(b *testing.B) {
 		joiner := newEngine(b, "joiner", 0)
 		b.StartTimer()
 		answerer.receive(aStream, question)
-		joiner.receive(aStream, answerer.out)
+		list := answerer.m.Packets()[0].Msg // a check of the joiner's address follows it
+		joiner.receive(aStream, answerer.encode(list))
 		if joiner.m.Len() != 5002 {
 			b.Fatalf("knows %d", joiner.m.Len())
 		}
+		answerer.now += core.LAN().ProbeInterval // the number of responses in a period is limited
 	}
 }
 

@@ -50,11 +50,11 @@ func TestFarewellsAreBounded(t *testing.T) {
 	for now := time.Duration(0); now < 10*time.Minute; now = m.Deadline() {
 		m.Tick(now)
 		most = max(most, len(m.departure.notices))
-		if n := len(m.Packets()); n > 20 {
+		if n := len(m.Packets()); n > maxNotices+m.GossipFanout || now > time.Minute && n > 20 {
 			t.Fatalf("%d packets at once", n)
 		}
 	}
-	if most < 60 || most > maxNotices {
-		t.Errorf("%d remembered, and %d are allowed", most, maxNotices)
+	if most < 60 || most > maxNoticed {
+		t.Errorf("%d remembered, and %d are allowed", most, maxNoticed)
 	}
 }

@@ -27,29 +27,83 @@ import (
 // hash by coincidence or by an attack have different ones in the next
 // comparison.
 
+// Over a stream that is no matter, so rows go that way if there are streams. A
+// request that goes unanswered is repeated on the other path: digests over a
+// stream, and rows in packets.
+
 // comparison is the pending comparison of this node.
 type comparison struct {
-	addr    string // of the member on the other side
-	seq     uint32 // of the pending request, 0 if there is none
-	salt    uint32 // the Seq of the Compare
-	buckets int
-	rounds  int
-	more    bool   // the request had no space for all differences
-	applied uint64 // Stats.ClaimsApplied before the rows arrived
-	endAt   time.Duration
+	name  string // of the member on the other side
+	addr  string
+	route route
+	lost  int // number of requests without a response
+	// periodic reports that the comparison began over a stream, to see
+	// whether the member responds there.
+	periodic bool
+	seq      uint32 // of the pending request, 0 if there is none
+	salt     uint32 // the Seq of the Compare
+	buckets  int
+	rounds   int
+	more     bool // the request had no space for all differences
+	// restarted reports that this node may be unknown to the other one, and
+	// unproven that its address may be forged; see welcomeBack.
+	restarted, unproven bool
+	applied             uint64 // Stats.ClaimsApplied before the rows arrived
+	endAt               time.Duration
 }
 
 // maxRounds is the maximum number of comparisons in a row without streams.
 const maxRounds = 64
 
-// startComparison compares the member list with that of a member, unless
-// another comparison is pending.
-func (m *Machine) startComparison(ref wire.Ref) {
+// startComparison compares the member list with that of a member, unless another
+// comparison is pending and is answered in time.
+func (m *Machine) startComparison(ref wire.Ref, periodic bool) {
+	if c := &m.comparison; c.pending(m.now) && !c.unproven && c.lost == 0 {
+		return
+	} else if c.pending(m.now) && c.restarted {
+		m.displaced = *c
+	}
+	m.comparison = comparison{name: m.table.name(ref), addr: m.table.addr(ref), route: m.routeTo(ref)}
+	if periodic {
+		m.comparison.periodic, m.comparison.route = true, overStreams
+	}
+	m.requestBuckets()
+}
+
+func (c *comparison) pending(now time.Duration) bool { return c.seq != 0 && now < c.endAt }
+
+func (c *comparison) deadline() time.Duration {
+	if c.seq == 0 {
+		return noDeadline
+	}
+	return c.endAt
+}
+
+// maxLost is the maximum number of requests without a response in a comparison.
+const maxLost = 3
+
+// repeatComparison starts a comparison again if there was no response in time, on
+// the other path. One stream may fail for many reasons, so a second one comes
+// first if the comparison began that way.
+func (m *Machine) repeatComparison() {
 	c := &m.comparison
-	if c.seq != 0 && m.now < c.endAt {
+	if m.now < c.deadline() {
 		return
 	}
-	*c = comparison{addr: m.table.addr(ref)}
+	forRows := c.seq != c.salt
+	c.seq = 0
+	c.lost++
+	if !m.cfg.Streams || c.unproven || c.lost == maxLost || m.self().state != wire.Alive {
+		return
+	}
+	switch {
+	case forRows, c.periodic && c.lost > 1:
+		c.route = overPackets
+	case c.periodic, c.lost == 1:
+		c.route = overStreams
+	default:
+		return
+	}
 	m.requestBuckets()
 }
 
@@ -62,7 +116,7 @@ func (m *Machine) nextRequest(c *comparison) uint32 {
 
 func (m *Machine) requestBuckets() {
 	c := &m.comparison
-	msg := m.newPacket(c.addr, protocol.Compare)
+	msg := m.newMessage(c.addr, protocol.Compare, m.cfg.Streams && c.route == overStreams)
 	msg.Seq, *protocol.RowCount(msg) = m.nextRequest(c), uint32(m.table.size())
 	c.salt, c.more = c.seq, false
 	c.rounds++
@@ -103,18 +157,25 @@ func (m *Machine) retractOversized(from Path, reply *wire.Message) {
 	}
 }
 
-func (m *Machine) receiveComparison(msg *wire.Message) {
+func (m *Machine) receiveComparison(from Path, msg *wire.Message) {
 	c := &m.comparison
 	if c.seq == 0 || msg.Seq != c.seq || c.seq != c.salt {
 		m.stats.MessagesLate++
+		m.event(Event{Kind: Knocked, Seq: msg.Seq}) // if it is the response to a Knock
 		return
 	}
-	c.seq = 0
+	if msg.Sender.Name != c.name { // another process has the address now, perhaps of another cluster
+		c.seq = 0
+		m.stats.MessagesMisdirected++
+		return
+	}
+	m.noteStreams(&msg.Sender, from)
+	c.seq, c.unproven = 0, false
 	switch {
 	case *protocol.Verdict(msg) == protocol.Later:
 		m.postponeComparison()
 	case *protocol.Verdict(msg) == protocol.WholeList:
-		m.syncWith(c.addr)
+		m.syncWith(c.addr, c.route)
 	case len(msg.Payload) != bitmapBytes(c.buckets):
 		m.stats.MessagesInvalid++
 	default:
@@ -131,15 +192,19 @@ func (m *Machine) requestRows(differing []byte) {
 	if rows < 0 {
 		return // there are no differences
 	}
-	msg := m.newStream(c.addr, protocol.Sync)
+	stream := m.cfg.Streams && c.route != overPackets
+	msg := m.newMessage(c.addr, protocol.Sync, stream)
 	msg.Seq, *protocol.FirstRow(msg) = m.nextRequest(c), protocol.EndOfRows
-	if !m.cfg.Streams {
+	if c.restarted { // it may have to admit this node first
+		m.addUpdate(msg, m.claim(wire.Self))
+	}
+	if !stream {
 		fit := (m.freeBytes(msg) - payloadHeadBytes - s.headBytes()) / fingerprintBytes
 		s.bitmap, rows, c.more = m.truncate(&s, &counts, fit)
 		if rows < 0 { // no bucket fits
 			m.out.retract()
 			c.seq = 0
-			m.syncWith(c.addr)
+			m.syncWith(c.addr, c.route)
 			return
 		}
 	}
@@ -159,6 +224,10 @@ func (m *Machine) respondWithRows(from Path, msg *wire.Message) {
 	}
 	reply := m.newResponse(from, protocol.SyncReply)
 	reply.Seq = msg.Seq
+	if m.in.newcomer && m.overloaded() { // that of a member was counted when it began
+		*protocol.NextRow(reply) = protocol.Later
+		return
+	}
 	m.listNewer(msg.Updates)
 	all := true
 	if s.buckets > 0 {
@@ -184,6 +253,10 @@ func (m *Machine) receiveRows(msg *wire.Message) bool {
 		return false
 	}
 	c.seq = 0
+	if *protocol.NextRow(msg) == protocol.Later {
+		m.postponeComparison()
+		return true
+	}
 	more := c.more || *protocol.NextRow(msg) == protocol.MoreRows
 	m.listNewer(msg.Updates)
 	if !m.listRequested(c.salt, msg.Payload) {
@@ -191,9 +264,10 @@ func (m *Machine) receiveRows(msg *wire.Message) bool {
 	}
 	progress := m.stats.ClaimsApplied > c.applied || len(m.scratch.rows) > 0
 	if len(m.scratch.rows) > 0 {
-		last := m.newStream(c.addr, protocol.Sync)
+		stream := m.cfg.Streams && c.route != overPackets
+		last := m.newMessage(c.addr, protocol.Sync, stream)
 		last.Seq, *protocol.FirstRow(last) = m.nextSeq(), protocol.EndOfRows
-		if !m.addRows(last, m.cfg.Streams) {
+		if !m.addRows(last, stream) {
 			more = true
 		}
 		m.stats.Syncs++
@@ -225,8 +299,14 @@ func (m *Machine) listNewer(told []wire.Update) {
 func (m *Machine) addRows(msg *wire.Message, stream bool) bool {
 	slices.Sort(m.scratch.rows)
 	m.scratch.rows = slices.Compact(m.scratch.rows)
-	room, all := m.freeBytes(msg), true
+	room, all, misfits := m.freeBytes(msg), true, 0
 	for _, ref := range m.scratch.rows {
+		if misfits == maxMisfits {
+			break
+		}
+		if m.unsettled(ref) {
+			continue
+		}
 		u := m.claim(ref)
 		if !stream {
 			size := m.size(u)
@@ -235,6 +315,7 @@ func (m *Machine) addRows(msg *wire.Message, stream bool) bool {
 				m.stats.ClaimsOversized++ // too large for any packet
 				continue
 			case size > room:
+				misfits++
 				all = false
 				continue
 			}
@@ -246,16 +327,21 @@ func (m *Machine) addRows(msg *wire.Message, stream bool) bool {
 	return all
 }
 
+// maxMisfits is the number of rows that find no space, after which a packet counts
+// as full.
+const maxMisfits = 16
+
 // maxResponses is the maximum number of comparisons that a node responds to in
 // a protocol period, together with the syncs of known members. A thousand
 // members that lack something at the same time must not keep it from its own
-// work.
+// work. Others have a number of their own: each request makes this node look at its
+// whole table, and any host can send one.
 const maxResponses = 32
 
 // responses counts the responses since a time.
 type responses struct {
-	since time.Duration
-	count int
+	since              time.Duration
+	members, newcomers int
 }
 
 // overloaded counts one more response, or returns true if the maximum is
@@ -265,11 +351,15 @@ func (m *Machine) overloaded() bool {
 	if m.now-a.since >= m.ProbeInterval {
 		*a = responses{since: m.now}
 	}
-	if a.count >= maxResponses {
+	count, most := &a.members, maxResponses
+	if m.in.newcomer { // a comparison counts twice, and many may have restarted at once
+		count, most = &a.newcomers, 4*maxResponses
+	}
+	if *count >= most {
 		m.stats.Deferrals++
 		return true
 	}
-	a.count++
+	*count++
 	return false
 }
 
@@ -281,9 +371,11 @@ func (m *Machine) postponeComparison() {
 	}
 }
 
-// isNewcomer reports whether the sender was no live member before its message.
-// A newcomer is joining and has no other member to ask.
-func (m *Machine) isNewcomer(s *wire.Sender) bool {
+// findSender notes the member that sent the message. A sender that was no live
+// member before is a newcomer: it is joining and has no other member to ask.
+func (m *Machine) findSender(s *wire.Sender) {
 	ref, ok := m.table.find(s.Name)
-	return !ok || !m.table.peer(ref) || m.table.rows[ref].identity.Epoch != s.Epoch
+	if m.in.newcomer = !ok || !m.table.peer(ref) || m.table.rows[ref].identity.Epoch != s.Epoch; !m.in.newcomer {
+		m.in.from = ref
+	}
 }

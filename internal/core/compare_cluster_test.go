@@ -39,7 +39,7 @@ func newPair(t testing.TB, streams bool, configure ...func(*core.Config)) *pair 
 	s.Net.Streams = streams
 	s.Params.GossipInterval, s.Params.ReconnectInterval = 0, 0
 	s.Configure = func(n *sim.Node, c *core.Config) {
-		c.Selector = new(unprobed) // the other node is first
+		c.Selector, c.Neighbours = new(unprobed), false // the other node is first
 		if n.Name == "b" {
 			c.SyncInterval = 0
 		}

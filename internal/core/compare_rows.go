@@ -64,8 +64,8 @@ func fingerprintOf(name, whole uint64) uint32 {
 }
 
 // isCompared reports whether comparisons include a row.
-func (m *Machine) isCompared(r *row) bool {
-	return protocol.Live(r.state) || m.now-r.changed < m.ForgetAfter/2
+func (m *Machine) isCompared(ref wire.Ref) bool {
+	return protocol.Live(m.table.rows[ref].state) || m.now-m.table.changed[ref] < m.ForgetAfter/2
 }
 
 // startOf returns the start value of all hashes for the Seq of a Compare.
@@ -75,7 +75,7 @@ func startOf(salt uint32) uint64 { return mix(uint64(salt)) }
 func (m *Machine) bucketSums(salt uint32, buckets int) (sums [maxBuckets]uint64) {
 	start := startOf(salt)
 	for i := range m.table.rows {
-		if r := &m.table.rows[i]; r.identity != nil && m.isCompared(r) {
+		if r := &m.table.rows[i]; r.identity != nil && m.isCompared(wire.Ref(i)) {
 			name, whole := r.hashes(start)
 			sums[int(name)&(buckets-1)] += whole
 		}
@@ -155,7 +155,7 @@ func (m *Machine) countRows(s *selection) (counts [maxBuckets]int32, rows int) {
 	start := startOf(s.salt)
 	for i := range m.table.rows {
 		r := &m.table.rows[i]
-		if r.identity == nil || !m.isCompared(r) {
+		if r.identity == nil || !m.isCompared(wire.Ref(i)) {
 			continue
 		}
 		if bucket := int(hash(r.identity.Name, start)) & (s.buckets - 1); s.has(bucket) {
@@ -197,7 +197,7 @@ func (m *Machine) selectionPayload(s *selection, rows int) []byte {
 	start := startOf(s.salt)
 	for i := range m.table.rows {
 		r := &m.table.rows[i]
-		if r.identity == nil || !m.isCompared(r) {
+		if r.identity == nil || !m.isCompared(wire.Ref(i)) {
 			continue
 		}
 		if name, whole := r.hashes(start); s.has(int(name) & (s.buckets - 1)) {
@@ -260,7 +260,7 @@ func (m *Machine) matchRows(s *selection) {
 			continue
 		}
 		at, _ = m.findFingerprint(fingerprintOf(name, 0))
-		if m.isCompared(r) || at < len(m.scratch.fingerprints) && m.scratch.fingerprints[at].value()>>16 == uint32(name>>48) {
+		if m.isCompared(wire.Ref(i)) || at < len(m.scratch.fingerprints) && m.scratch.fingerprints[at].value()>>16 == uint32(name>>48) {
 			m.scratch.rows = append(m.scratch.rows, wire.Ref(i))
 		}
 	}

@@ -33,7 +33,7 @@ func TestComparisonByItsSteps(t *testing.T) {
 		b := newBench(t, comparing, func(c *core.Config) { c.Streams = streams })
 		b.meet("seed", "x", "y")
 		q := b.next(protocol.Compare)
-		if q.To != addr("seed") || q.Stream || len(q.Msg.Payload) != 2 || q.Msg.Cursor != 4 || len(q.Msg.Updates) > 0 {
+		if q.To != addr("seed") || q.Stream != streams || len(q.Msg.Payload) != 2 || q.Msg.Cursor != 4 || len(q.Msg.Updates) > 0 {
 			t.Fatalf("%+v %+v", q, q.Msg)
 		}
 		b.compare(q.Msg.Seq, 0, 1) // its only bucket differs

@@ -10,9 +10,14 @@ import (
 
 // departure informs a number of members directly that this node leaves, and
 // counts the acks. Gossip alone cannot tell when the process may exit.
+//
+// Members that leave too, or whose ports refuse connections, need not be told.
+// So the end does not depend on them: if all members of a cluster are stopped at
+// once, each would otherwise wait for others that have exited.
 type departure struct {
 	active  bool
 	want    int
+	rounds  int // number of times that notices were sent
 	notices []notice
 	retryAt time.Duration
 }
@@ -22,8 +27,12 @@ type notice struct {
 	name      string
 	seq       uint32
 	tries     int
+	dialed    bool // it was sent over a stream, too, which has not failed
 	confirmed bool
+	refused   bool // no process listens there
 }
+
+func (n *notice) done() bool { return n.confirmed || n.refused }
 
 func (d *departure) deadline() time.Duration {
 	if !d.active {
@@ -32,27 +41,40 @@ func (d *departure) deadline() time.Duration {
 	return d.retryAt
 }
 
-func (d *departure) confirmed() int {
-	n := 0
+// missingAcks returns the number of acks that are still needed: the wanted number,
+// or one from each member that takes part. Silent members do not count as soon
+// as another one has confirmed the departure. They may have crashed, and the
+// member that detects it does not inform a node that has left.
+func (m *Machine) missingAcks() int {
+	d, peers := &m.departure, m.present()
+	confirmed, silent := 0, 0
 	for i := range d.notices {
-		if d.notices[i].confirmed {
-			n++
+		n := &d.notices[i]
+		if ref, ok := m.table.find(n.name); !ok || !m.table.peer(ref) {
+			continue // it has gone since then
+		}
+		switch {
+		case n.confirmed:
+			confirmed++
+		case n.refused:
+			peers--
+		case n.tries > noticeTries:
+			silent++
 		}
 	}
-	return n
+	if silent > 0 {
+		peers = max(peers-silent, 1)
+	}
+	return min(d.want, peers) - confirmed
 }
 
-// enough returns the number of acks that suffice with so many peers: the wanted
-// number or all peers, and at least one. Members that did not respond to
-// several notices are not counted as peers. They may have crashed, and the
-// member that detects it does not inform a node that has left.
-func (d *departure) enough(peers int) int {
-	for i := range d.notices {
-		if !d.notices[i].confirmed && d.notices[i].tries > noticeTries {
-			peers--
-		}
+// present returns the number of members that need to know of the departure. After a
+// time alone, those that have not responded yet are most likely gone.
+func (m *Machine) present() int {
+	if m.solitude.alone {
+		return m.table.peers()
 	}
-	return min(d.want, max(peers, 1))
+	return m.table.peers() - m.solitude.failed
 }
 
 // noticeTries is the number of notices to a member without a response.
@@ -62,8 +84,21 @@ const noticeTries = 3
 // cluster.
 const minNotices = 3
 
-// maxNotices is the maximum number of members to inform.
-const maxNotices = 64
+const (
+	// maxNotices is the maximum number of members that get a notice at the
+	// same time.
+	maxNotices = 32
+	// maxNoticed is the maximum number of members that are remembered.
+	maxNoticed = 1024
+	// hurriedRounds is the number of rounds in which the number of notices
+	// grows. Afterwards the process has exited, or is in no hurry.
+	hurriedRounds = 8
+)
+
+// noticeInterval is the maximum time between two notices to a member. With a
+// long ProbeTimeout, a lost packet would otherwise delay the exit of the process
+// by many seconds.
+const noticeInterval = time.Second
 
 // Leave announces the departure of the local member. From now on the Machine
 // probes no members and suspects none, but it responds and gossips until the
@@ -79,57 +114,117 @@ func (m *Machine) Leave(now time.Duration) {
 	if self.incarnation >= maxIncarnation {
 		m.startEpoch(before.Epoch + 1)
 	}
-	self.state, self.changed = wire.Left, m.now
+	self.state = wire.Left
+	m.table.noteChange(wire.Self, m.now)
 	m.table.count(wire.Alive, -1)
 	m.table.count(wire.Left, +1)
-	m.probe.active = false
+	m.probe.active, m.outage = false, outage{}
 	m.suspicions.clear()
+	m.stopCheck()
 	m.next.probe, m.next.sync, m.next.reconnect, m.next.exchange = noDeadline, noDeadline, noDeadline, noDeadline
 	m.event(Event{Kind: LocalChanged, Before: before, After: m.Local(), Reason: protocol.Announced})
 	m.disseminate(m.claim(wire.Self))
+	m.hurry()
 	m.departure = departure{active: true, want: max(minNotices, ceilLog2(uint64(m.table.live)+1)), retryAt: m.now}
 	m.advanceDeparture()
 }
 
-// advanceDeparture sends notices, to other members each time if there are any,
-// until enough members have responded.
+// advanceDeparture sends notices until enough members have responded. Each time
+// there are more, to other members if there are any: most may have crashed.
 func (m *Machine) advanceDeparture() {
 	d := &m.departure
 	if !d.active || m.now < d.retryAt {
 		return
 	}
-	d.retryAt = m.now + m.ProbeTimeout
-	missing := d.enough(m.table.peers()) - d.confirmed()
-	if missing <= 0 || m.table.peers() == 0 {
+	d.retryAt = m.now + min(m.ProbeTimeout, noticeInterval)
+	missing := m.missingAcks()
+	if missing <= 0 {
 		m.endDeparture()
 		return
 	}
-	for _, ref := range m.pick(missing+d.confirmed(), wire.ForGossip, wire.Self) {
-		name := m.table.name(ref)
-		i := slices.IndexFunc(d.notices, func(n notice) bool { return n.name == name })
-		if i >= 0 && d.notices[i].confirmed {
-			continue
-		}
-		if i < 0 {
-			if len(d.notices) >= maxNotices {
-				d.notices = slices.DeleteFunc(d.notices, func(n notice) bool { return !n.confirmed })
-			}
-			d.notices = append(d.notices, notice{name: name, seq: m.nextSeq()})
-			i = len(d.notices) - 1
-		}
-		d.notices[i].tries++
-		msg := m.newPacket(m.table.addr(ref), protocol.Ping)
-		msg.Seq, msg.Target = d.notices[i].seq, name
-		if !m.addUpdate(msg, m.claim(wire.Self)) {
-			m.out.retract() // an ack would prove nothing
-			continue
-		}
-		m.piggyback(msg) // updates from others, some of which may leave at the same time
+	batch := min(missing, maxNotices)
+	if d.rounds < hurriedRounds {
+		batch = min(missing<<d.rounds, maxNotices)
 	}
+	done := 0
+	for i := range d.notices {
+		if d.notices[i].done() {
+			done++
+		}
+	}
+	wanted, skipped := batch+done, m.present() < m.table.peers()
+	if skipped { // the few others are among many that are probably gone
+		wanted = m.table.peers()
+	}
+	for _, ref := range m.pick(wanted, wire.ForGossip, wire.Self) {
+		if skipped && m.unsettled(ref) {
+			continue
+		}
+		if n := m.notice(ref); n != nil && !n.done() && batch > 0 {
+			m.sendNotice(ref, n)
+			batch--
+		}
+	}
+	d.rounds++
 }
 
-// Confirmed returns the number of members that have acked the departure.
-func (m *Machine) Confirmed() int { return m.departure.confirmed() }
+// notice returns the notice to a member, or nil if there are too many.
+func (m *Machine) notice(ref wire.Ref) *notice {
+	d, name := &m.departure, m.table.name(ref)
+	i := slices.IndexFunc(d.notices, func(n notice) bool { return n.name == name })
+	if i >= 0 {
+		return &d.notices[i]
+	}
+	if len(d.notices) >= maxNoticed {
+		d.notices = slices.DeleteFunc(d.notices, func(n notice) bool { return !n.done() })
+		if len(d.notices) >= maxNoticed {
+			return nil
+		}
+	}
+	d.notices = append(d.notices, notice{name: name, seq: m.nextSeq()})
+	return &d.notices[len(d.notices)-1]
+}
+
+// sendNotice sends a notice in a packet and, unless it is among the first ones,
+// once over a stream: the network may drop packets, and a port that refuses
+// connections shows that the process has ended.
+func (m *Machine) sendNotice(ref wire.Ref, n *notice) {
+	n.tries++
+	msg := m.newPacket(m.table.addr(ref), protocol.Ping)
+	msg.Seq, msg.Target = n.seq, n.name
+	if !m.addUpdate(msg, m.claim(wire.Self)) {
+		m.out.retract() // an ack would prove nothing
+	} else {
+		m.piggyback(msg) // updates from others, some of which may leave at the same time
+	}
+	if !m.cfg.Streams || n.dialed || m.departure.rounds == 0 && !m.packetsBlocked() {
+		return
+	}
+	n.dialed = true
+	msg = m.newStream(m.table.addr(ref), protocol.Ping)
+	msg.Seq, msg.Target = n.seq, n.name
+	msg.Updates = append(msg.Updates, m.claim(wire.Self))
+}
+
+// Confirmed returns the number of members that have acked the departure, and
+// the number of those that needed to know of it.
+func (m *Machine) Confirmed() (confirmed, members int) {
+	members = m.present()
+	for i := range m.departure.notices {
+		n := &m.departure.notices[i]
+		ref, ok := m.table.find(n.name)
+		present := ok && m.table.peer(ref)
+		switch {
+		case n.confirmed && !present:
+			confirmed, members = confirmed+1, members+1
+		case n.confirmed:
+			confirmed++
+		case n.refused && present:
+			members--
+		}
+	}
+	return confirmed, members
+}
 
 func (m *Machine) ackDeparture(msg *wire.Message) bool {
 	d := &m.departure
@@ -144,13 +239,33 @@ func (m *Machine) ackDeparture(msg *wire.Message) bool {
 		return true
 	}
 	d.notices[i].confirmed = true
-	if d.active && d.confirmed() >= d.enough(m.table.peers()) {
+	if d.active && m.missingAcks() <= 0 {
 		m.endDeparture()
 	}
 	return true
 }
 
+// failNotice notes that a notice over a stream has failed. refused reports that
+// no process listens there.
+func (m *Machine) failNotice(seq uint32, refused bool) {
+	d := &m.departure
+	i := slices.IndexFunc(d.notices, func(n notice) bool { return n.seq == seq })
+	if i < 0 || !d.notices[i].dialed || d.notices[i].done() {
+		return
+	}
+	if ref, ok := m.table.find(d.notices[i].name); ok && m.table.rows[ref].flags.has(streamsBlocked) {
+		refused = false // that host always refuses them
+	}
+	// A process that has closed the stream may be about to exit. The next
+	// stream will show that.
+	d.notices[i].dialed, d.notices[i].refused = refused, refused
+	if refused { // go on when the other results of this round are there, too
+		d.retryAt = min(d.retryAt, m.now+m.ProbeTimeout/lateShare)
+	}
+}
+
 func (m *Machine) endDeparture() {
 	m.departure.active = false
-	m.event(Event{Kind: Departed, Count: m.departure.confirmed()})
+	confirmed, _ := m.Confirmed()
+	m.event(Event{Kind: Departed, Count: confirmed})
 }

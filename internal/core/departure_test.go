@@ -52,8 +52,8 @@ func TestDepartureIsConfirmed(t *testing.T) {
 			} else if len(e) > 0 && e[0].Count != want {
 				t.Errorf("known to %d", e[0].Count)
 			}
-			if got := b.m.Confirmed(); got != i+1 {
-				t.Errorf("%d have confirmed after %d answers", got, i+1)
+			if got, of := b.m.Confirmed(); got != i+1 || of != n {
+				t.Errorf("%d of %d have confirmed after %d answers of %d", got, of, i+1, n)
 			}
 		}
 	}
@@ -72,8 +72,8 @@ func TestDepartureOfOneWhoIsAlone(t *testing.T) {
 	}
 }
 
-// A member that does not respond gets another notice, and only its own ack
-// counts.
+// A member that does not respond gets another notice, also over a stream, and
+// only its own ack counts.
 func TestDepartureIsRepeated(t *testing.T) {
 	b := newBench(t)
 	b.meet("b", "c")
@@ -81,7 +81,7 @@ func TestDepartureIsRepeated(t *testing.T) {
 	b.receive("c", wire.Message{Kind: protocol.Ack, Seq: told[0].Msg.Seq, Target: "b"})
 	b.ack(told[1])
 	again := of(protocol.Ping, plain(b.until(500*time.Millisecond)))
-	if len(again) != 1 || again[0].To != addr("b") {
+	if len(again) != 2 || again[0].To != addr("b") || again[0].Stream || again[1].To != addr("b") || !again[1].Stream {
 		t.Fatalf("asked again: %v", describe(again))
 	}
 	b.ack(told[0]) // late, but valid
@@ -150,7 +150,7 @@ func TestDepartureDoesNotWaitForTheDead(t *testing.T) {
 			}
 		}
 		for i := range test.dead {
-			s.Crash(s.Node(fmt.Sprint("m", i)))
+			s.Vanish(s.Node(fmt.Sprint("m", i)))
 		}
 		s.Leave(leaver)
 		s.Run(s.Now() + 10*time.Second)
@@ -160,5 +160,25 @@ func TestDepartureDoesNotWaitForTheDead(t *testing.T) {
 		if test.over && known < min(3, test.peers-test.dead) {
 			t.Errorf("%d of %d peers dead: %d know", test.dead, test.peers, known)
 		}
+	}
+}
+
+// A node that has left probes nobody, also if it was cut off for longer than
+// ForgetAfter just before. It is not told that it was declared failed, because it
+// does not return.
+func TestNothingAfterDeparture(t *testing.T) {
+	b := newBench(t, func(c *core.Config) { c.ForgetAfter = 5 * time.Minute })
+	b.meet("x", "y", "z")
+	b.until(10 * time.Minute)
+	b.gossip("x")
+	b.leave()
+	probes := b.m.Stats().Probes
+	b.gossip("x", claim("self", 0, wire.Failed, "y"))
+	if len(b.events) > 0 {
+		t.Errorf("events %+v", b.events)
+	}
+	b.among("x", b.now+20*time.Second)
+	if got := b.m.Stats().Probes - probes; got > 0 {
+		t.Errorf("%d probes", got)
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/effort"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/internal/sim"
 	"github.com/swim-go/swim/wire"
@@ -17,7 +18,7 @@ func TestLeaversDoNotConfirmEachOther(t *testing.T) {
 	b.meet("b", "c")
 	told := b.leave()
 	b.receive("b", wire.Message{Kind: protocol.Ack, Seq: told[0].Msg.Seq, Target: "b", Updates: []wire.Update{claim("b", 1, wire.Left, "")}})
-	if b.m.Confirmed() != 0 {
+	if confirmed, _ := b.m.Confirmed(); confirmed != 0 {
 		t.Error("one that leaves is taken for one that passes it on")
 	}
 	b.receive("c", wire.Message{Kind: protocol.Ping, Seq: 7, Target: "self"})
@@ -58,6 +59,7 @@ func TestAllLeave(t *testing.T) {
 // Many members leave at once, each until its departure is confirmed, as when a
 // deployment is scaled down. The remaining members regard none as failed.
 func TestScaleDown(t *testing.T) {
+	effort.Long(t)
 	for _, size := range []int{8, 16} {
 		for _, stay := range []int{2, size / 2} {
 			for seed := range uint64(20) {
@@ -81,5 +83,49 @@ func TestScaleDown(t *testing.T) {
 				}
 			}
 		}
+	}
+}
+
+// A member whose port refuses connections has ended. That is found over the
+// streams of the second round, and the others follow soon after.
+func TestDepartureFromEndedMembers(t *testing.T) {
+	for _, peers := range []int{1, 2, 200} {
+		b := newBench(t)
+		for i := range peers {
+			b.meet(fmt.Sprint("m", i))
+		}
+		b.leave()
+		end := b.now + 4*time.Second
+		var over []core.Event
+		for len(over) == 0 && b.m.Deadline() <= end {
+			for _, s := range b.until(b.m.Deadline()) {
+				if s.Stream {
+					b.m.Refused(b.now, s.Msg.Seq)
+				}
+			}
+			over = b.departed()
+		}
+		if len(over) != 1 || over[0].Count != 0 {
+			t.Errorf("after %v with %d ended members: %+v", b.now, peers, over)
+		}
+	}
+}
+
+// A member that only closes streams may be about to exit, so it gets another one.
+func TestDepartureTriesAgain(t *testing.T) {
+	b := newBench(t)
+	b.meet("b")
+	b.leave()
+	streams := 0
+	for b.m.Deadline() < 3*time.Second {
+		for _, s := range b.until(b.m.Deadline()) {
+			if s.Stream {
+				b.m.Unsent(b.now, s.Msg.Seq)
+				streams++
+			}
+		}
+	}
+	if streams != 5 || len(b.departed()) > 0 {
+		t.Errorf("%d streams, %+v", streams, b.departed())
 	}
 }

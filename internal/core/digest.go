@@ -22,9 +22,26 @@ func (r *row) digest() uint64 {
 	return mix(hash(r.identity.Name, 0) + mix(r.identity.Epoch) + uint64(r.incarnation))
 }
 
-// digest returns the digest of the live members that this node knows. It is
-// never 0, which means no digest.
-func (m *Machine) digest() uint64 { return max(m.table.digest+m.self().digest(), 1) }
+// digest returns the digest of the live members that this node knows, as pings and acks
+// have it. It is never 0 or [protocol.NoView]. Members that this node has declared failed
+// alone are left out until they have responded: a new member does not know them.
+func (m *Machine) digest() uint32 {
+	digest := m.table.digest
+	if m.solitude.failed > 0 {
+		for ref := range m.table.refs() {
+			if m.unsettled(ref) {
+				digest -= m.table.rows[ref].digest()
+			}
+		}
+	}
+	if !m.isOut() {
+		digest += m.self().digest()
+	}
+	return onWire(digest)
+}
+
+// onWire shortens a digest, since each ping has one.
+func onWire(digest uint64) uint32 { return max(uint32(digest^digest>>32), protocol.NoView+1) }
 
 // compareAfter is the number of different digests in a row after which the
 // lists are compared, and compareAfterNews the number while this node still has
@@ -48,9 +65,12 @@ type difference struct {
 // But waiting for the end of all updates would be wrong: in a cluster that
 // changes all the time there is none, and a node that missed an update would
 // lack it until the next sync.
-func (m *Machine) compareDigest(with wire.Ref, digest uint64) {
-	if digest == 0 || digest == m.digest() {
+func (m *Machine) compareDigest(with wire.Ref, digest uint32) {
+	if none := digest <= protocol.NoView; none || digest == m.digest() {
 		m.difference.count = 0
+		if !none { // another member has the same view
+			m.solitude.outdated = false
+		}
 		return
 	}
 	m.difference.count++
@@ -64,7 +84,7 @@ func (m *Machine) compareDigest(with wire.Ref, digest uint64) {
 	m.difference.count = 0
 	m.difference.nextAt = m.now + m.compareInterval()
 	m.stats.Differences++
-	m.startComparison(with)
+	m.startComparison(with, false)
 }
 
 // compareInterval returns the minimum time between two comparisons because of
@@ -77,8 +97,9 @@ func (m *Machine) compareInterval() time.Duration {
 // agreement lists the members that responded with the local digest, one after
 // another. It starts again when the local digest changes.
 type agreement struct {
-	view uint64
-	with []wire.Ref
+	view    uint32
+	with    []wire.Ref
+	differs string // the last member that responded with another digest, or ""
 }
 
 // agreeWanted is the number of members that have to agree, if there are so
@@ -86,20 +107,37 @@ type agreement struct {
 // its list from there.
 const agreeWanted = 3
 
-// noteAgreement records the digest in an ack.
-func (m *Machine) noteAgreement(with wire.Ref, digest uint64) {
+// noteAgreement records the digest in an ack, which may have come through a
+// relay.
+func (m *Machine) noteAgreement(with wire.Ref, digest uint32) {
 	a, own := &m.agreement, m.digest()
-	if digest != own || a.view != own {
-		a.view, a.with = own, a.with[:0]
+	if digest <= protocol.NoView {
+		return
 	}
-	if digest == own && len(a.with) < agreeWanted && !slices.Contains(a.with, with) {
+	if digest != own || a.view != own {
+		a.view, a.with, a.differs = own, a.with[:0], ""
+	}
+	switch {
+	case digest != own:
+		a.differs = m.table.name(with)
+	case len(a.with) < agreeWanted && !slices.Contains(a.with, with):
 		a.with = append(a.with, with)
 	}
+}
+
+// Agreement returns the number of members that have responded with the current
+// local digest, the number that is enough, and the last member that has
+// responded with another one, or "".
+func (m *Machine) Agreement() (have, want int, differs string) {
+	if m.agreement.view == m.digest() {
+		have, differs = len(m.agreement.with), m.agreement.differs
+	}
+	return have, min(agreeWanted, m.table.peers()), differs
 }
 
 // Agrees reports whether enough members have responded with the current local
 // digest. It is true for a node without other members.
 func (m *Machine) Agrees() bool {
-	want := min(agreeWanted, m.table.peers())
-	return want == 0 || m.agreement.view == m.digest() && len(m.agreement.with) >= want
+	have, want, _ := m.Agreement()
+	return have >= want
 }

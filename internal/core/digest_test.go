@@ -50,7 +50,7 @@ func TestDigestIsTheSumOverTheTable(t *testing.T) {
 			for ref := range m.table.refs() {
 				want += m.table.rows[ref].digest()
 			}
-			if got := m.digest(); got != want {
+			if got := m.digest(); got != onWire(want) {
 				t.Fatalf("seed %d, claim %d: digest %#x, the rows' sum is %#x", seed, i, got, want)
 			}
 		}
@@ -66,7 +66,7 @@ func TestDigestTellsViewsApart(t *testing.T) {
 	claim := func(name string, incarnation uint32, s wire.State) wire.Update {
 		return wire.Update{Member: wire.Member{Name: name, Addr: name + ":1", Epoch: 5, Incarnation: incarnation, State: s}}
 	}
-	table := func(claims ...wire.Update) uint64 {
+	table := func(claims ...wire.Update) uint32 {
 		m := testMachine("self", 1)
 		m.Receive(0, Path{Addr: "x:1"}, &wire.Message{Kind: protocol.Gossip, Sender: wire.Sender{Name: "x"}, Updates: claims})
 		return m.digest()
@@ -76,7 +76,7 @@ func TestDigestTellsViewsApart(t *testing.T) {
 	if table(b, a) != both || table(a, claim("b", 1, wire.Suspect)) != both || table(a, claim("c", 1, wire.Failed), b) != both {
 		t.Error("equal views of the live have different digests")
 	}
-	for name, other := range map[string]uint64{
+	for name, other := range map[string]uint32{
 		"one less":       table(a),
 		"one dead":       table(a, claim("b", 1, wire.Failed)),
 		"an incarnation": table(a, claim("b", 2, wire.Alive)),
@@ -92,9 +92,9 @@ func TestDigestTellsViewsApart(t *testing.T) {
 // and no other for a while.
 func TestLastingDifferenceBringsAComparison(t *testing.T) {
 	m := testMachine("self", 1)
-	hear := func(now time.Duration, kind uint8, seq uint32, digest uint64) (compared int) {
+	hear := func(now time.Duration, kind uint8, seq uint32, digest uint32) (compared int) {
 		m.Receive(now, Path{Addr: "x:1"}, &wire.Message{
-			Kind: kind, Seq: seq, Sender: wire.Sender{Name: "x", Epoch: 5}, Target: "x", Digest: digest,
+			Kind: kind, Seq: seq, Sender: wire.Sender{Name: "x", Epoch: 5}, Target: "x", Cursor: digest,
 		})
 		for _, p := range m.Packets() {
 			if p.Msg.Kind == protocol.Compare && p.To == "x:1" {
@@ -150,8 +150,8 @@ func TestDifferenceAmongNewsLastsLonger(t *testing.T) {
 			m.cfg.Disseminator = new(busy)
 		}
 		m.now = time.Minute
-		ping := func(digest uint64) {
-			m.Receive(m.now, Path{Addr: "x:1"}, &wire.Message{Kind: protocol.Ping, Seq: 1, Sender: sender, Target: "self", Digest: digest})
+		ping := func(digest uint32) {
+			m.Receive(m.now, Path{Addr: "x:1"}, &wire.Message{Kind: protocol.Ping, Seq: 1, Sender: sender, Target: "self", Cursor: digest})
 		}
 		ping(99)
 		ping(m.digest()) // which ends the row

@@ -1,6 +1,7 @@
 package core_test
 
 import (
+	"cmp"
 	"fmt"
 	"math/rand/v2"
 	"testing"
@@ -22,7 +23,7 @@ func prey(t *testing.T, streams bool) *bench {
 		c.Streams, c.MaxMembers, c.Selector = streams, maxFuzzed, new(selector.RoundRobin)
 		c.SyncInterval, c.ForgetAfter = 5*time.Second, 10*time.Second
 	})
-	b.wild = true
+	b.wild, b.private = true, make(map[string]bool)
 	b.meet("b", "c", "d")
 	b.next(protocol.Ping)
 	b.gossip("b", claim("c", 0, wire.Suspect, "b"), claim("e", 3, wire.Failed, "b"))
@@ -48,13 +49,23 @@ func (b *bench) sane(before wire.Member, left bool) {
 	if now.Epoch < before.Epoch || now.Epoch == before.Epoch && now.Incarnation < before.Incarnation {
 		b.t.Fatalf("its own incarnation was lowered: %+v after %+v", now, before)
 	}
-	for _, e := range b.events {
-		if e.Kind == core.Changed && e.Before.State != 0 && e.After.State != 0 && !wire.Supersedes(&e.After, &e.Before) {
-			b.t.Fatalf("a belief was lowered: %+v", e)
-		}
-	}
 	if health := b.m.Health(); health < 0 || health > 8 {
 		b.t.Fatalf("health %d", health)
+	}
+}
+
+// wantOrder fails if a change lowers a belief. It leaves out the states that only the users
+// of this node see: the row of the member has another one, and the next change begins there.
+func (b *bench) wantOrder(e *core.Event) {
+	b.t.Helper()
+	if e.Kind != core.Changed {
+		return
+	}
+	name := cmp.Or(e.After.Name, e.Before.Name)
+	private := e.Private || b.private[name]
+	b.private[name] = e.Private
+	if !private && e.Before.State != 0 && e.After.State != 0 && !wire.Supersedes(&e.After, &e.Before) {
+		b.t.Fatalf("a belief was lowered: %+v", e)
 	}
 }
 

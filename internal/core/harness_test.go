@@ -21,14 +21,15 @@ const budget = 1390
 // Messages arrive as bytes that are overwritten after the outputs are copied,
 // so a reference to them that the Machine keeps is found.
 type bench struct {
-	t      testing.TB
-	m      *core.Machine
-	news   *disseminator.Piggyback
-	now    time.Duration
-	codec  codec.Msgpack
-	msg    wire.Message // scratch
-	wild   bool         // messages may contain 0xff themselves
-	pinged core.Packet  // scratch for tests
+	t       testing.TB
+	m       *core.Machine
+	news    *disseminator.Piggyback
+	now     time.Duration
+	codec   codec.Msgpack
+	msg     wire.Message    // scratch
+	wild    bool            // messages may contain 0xff themselves
+	private map[string]bool // if wild, the members whose last change only the users saw
+	pinged  core.Packet     // scratch for tests
 
 	// Outputs of the last input, copied.
 	packets []core.Packet
@@ -138,7 +139,6 @@ func (b *bench) receiveFrom(from core.Path, sender string, msg wire.Message) {
 // receiveBytes decodes a message, passes it and overwrites the bytes. It
 // returns false if they are invalid.
 func (b *bench) receiveBytes(from core.Path, data []byte) bool {
-	b.t.Helper()
 	if b.codec.Decode(&b.msg, data) != nil {
 		return false
 	}
@@ -148,8 +148,11 @@ func (b *bench) receiveBytes(from core.Path, data []byte) bool {
 	for i := range data {
 		data[i] = 0xff
 	}
-	if after := b.table(); !slices.Equal(table, after) {
-		b.t.Fatalf("the table holds views: %+v became %+v", table, after)
+	for m := range b.m.Members() {
+		if m != table[0] {
+			b.t.Fatalf("the table holds views: %+v became %+v", table[0], m)
+		}
+		table = table[1:]
 	}
 	return true
 }
@@ -166,7 +169,6 @@ func (b *bench) table() []wire.Member {
 
 // collect copies the outputs of the last input.
 func (b *bench) collect() {
-	b.t.Helper()
 	b.packets, b.events = nil, slices.Clone(b.m.Events())
 	for _, p := range b.m.Packets() {
 		data, err := b.codec.Append(nil, p.Msg)
@@ -188,15 +190,18 @@ func (b *bench) collect() {
 		}
 	}
 	for i := range b.events {
+		if b.wild {
+			b.wantOrder(&b.events[i])
+		}
 		b.inspect(b.events[i].By, b.events[i].Before.Name, b.events[i].After.Name, b.events[i].After.Addr)
 	}
 }
 
 // inspect fails if an output has overwritten bytes.
 func (b *bench) inspect(texts ...string) {
-	b.t.Helper()
 	for _, text := range texts {
 		if !b.wild && strings.Contains(text, "\xff") {
+			b.t.Helper()
 			b.t.Fatalf("at %v an output holds a view of a packet: %q", b.now, texts)
 		}
 	}
@@ -225,6 +230,17 @@ func (b *bench) until(end time.Duration) []sent {
 	}
 	b.now = end
 	return all
+}
+
+// tickByTick advances the time and calls f after each input, while its events can
+// be seen.
+func (b *bench) tickByTick(end time.Duration, f func()) {
+	b.t.Helper()
+	for b.m.Deadline() <= end {
+		b.until(max(b.m.Deadline(), b.now))
+		f()
+	}
+	b.until(end)
 }
 
 // among advances the time while another member sends a packet every 100 ms.

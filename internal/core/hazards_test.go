@@ -277,12 +277,13 @@ func TestH8VerdictWaitsForTheRelays(t *testing.T) {
 
 // H9: wrong precedence. All nodes reach the same state of a member, that of
 // wire.Supersedes, in whatever order and however often they get the updates.
+// Only verdicts of a member that is failed itself count as suspicions.
 func TestH9OrderDoesNotMatter(t *testing.T) {
 	for seed := range uint64(300) {
 		rng := rand.New(rand.NewPCG(seed, 0))
 		var claims []wire.Update
 		for range 12 {
-			u := claim(string(rune('b'+rng.IntN(2))), rng.Uint32N(3), wire.Alive+wire.State(rng.IntN(4)), "c")
+			u := claim(string(rune('b'+rng.IntN(2))), rng.Uint32N(3), wire.Alive+wire.State(rng.IntN(4)), "x")
 			u.Epoch = 1 + rng.Uint64N(2)
 			claims = append(claims, u)
 		}

@@ -48,9 +48,22 @@ func (x *index) place(ref wire.Ref, rows []row) {
 	x.slots[i] = ref
 }
 
-func (x *index) grow(rows []row) {
+func (x *index) grow(rows []row) { x.resize(max(2*len(x.slots), minSlots), rows) }
+
+// reserve makes space for n more rows.
+func (x *index) reserve(n int, rows []row) {
+	size := max(len(x.slots), minSlots)
+	for 3*(x.used+n) > 2*size {
+		size *= 2
+	}
+	if size > len(x.slots) {
+		x.resize(size, rows)
+	}
+}
+
+func (x *index) resize(size int, rows []row) {
 	old := x.slots
-	x.slots = make([]wire.Ref, max(2*len(old), minSlots))
+	x.slots = make([]wire.Ref, size)
 	for _, ref := range old {
 		if ref != 0 {
 			x.place(ref, rows)

@@ -4,28 +4,34 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"testing"
+	"unsafe"
 
+	"github.com/swim-go/swim/internal/effort"
 	"github.com/swim-go/swim/wire"
 )
 
 // Compares the index with a map after random additions and removals, of few
 // names so that chains form and break.
 func TestIndexFindsWhatAMapFinds(t *testing.T) {
+	effort.Long(t)
+	var names []string
+	for i := range 60 {
+		names = append(names, fmt.Sprint("n", i))
+	}
 	for seed := range uint64(100) {
 		rng := rand.New(rand.NewPCG(seed, 0))
 		tab := table{names: index{secret: rng.Uint64()}}
 		tab.add(&Identity{Name: "self"})
 		want := map[string]wire.Ref{}
 		for range 600 {
-			name := fmt.Sprint("n", rng.IntN(60))
+			name := names[rng.IntN(len(names))]
 			if ref, ok := want[name]; ok && rng.IntN(2) == 0 {
 				tab.remove(ref)
 				delete(want, name)
 			} else if !ok {
 				want[name] = tab.add(&Identity{Name: name})
 			}
-			for i := range 60 {
-				name := fmt.Sprint("n", i)
+			for _, name := range names {
 				got, ok := tab.find(name)
 				if ref, known := want[name]; ok != known || got != ref {
 					t.Fatalf("seed %d: find(%s) = %d, %v, want %d, %v", seed, name, got, ok, ref, known)
@@ -38,14 +44,25 @@ func TestIndexFindsWhatAMapFinds(t *testing.T) {
 	}
 }
 
-// Simulations of 10,000 nodes with 10,000 rows each need small rows.
+// Simulations of 20,000 nodes with 20,000 rows each need small rows. A table that
+// grows with its members keeps space for more, and one that is reserved for them
+// does not.
 func TestRowsAreCompact(t *testing.T) {
-	tab := table{}
-	for i := range 10_000 {
-		tab.add(&Identity{Name: fmt.Sprint("node", i)})
-	}
-	if perRow := len(tab.names.slots) * 4 / 10_000; perRow > 12 {
-		t.Errorf("the index takes %d bytes a row", perRow)
+	const members = 20_000
+	for _, c := range []struct {
+		reserved int
+		most     float64 // bytes of a row
+	}{{0, 24*1.25 + 12}, {members, 24*1.01 + 7}} {
+		tab := table{}
+		tab.add(&Identity{Name: "self"})
+		tab.reserve(c.reserved)
+		for i := range members {
+			tab.add(&Identity{Name: fmt.Sprint("node", i)})
+		}
+		bytes := cap(tab.rows)*int(unsafe.Sizeof(row{})) + len(tab.names.slots)*4
+		if perRow := float64(bytes) / members; perRow > c.most {
+			t.Errorf("reserved for %d members, the table takes %.1f bytes a row, want at most %.1f", c.reserved, perRow, c.most)
+		}
 	}
 }
 

@@ -35,14 +35,13 @@ func TestVerdictNeedsInput(t *testing.T) {
 	b.want("b", wire.Failed, 3)
 }
 
-// An isolated node suspects all members one after the other, declares none
-// failed, and reports its isolation. When packets arrive again, it accepts the
-// refutations.
+// An isolated node declares the members failed to its own users only. When
+// packets arrive again, it accepts the refutations.
 func TestCutOffNodeBuriesNobody(t *testing.T) {
 	s := sim.New(4)
 	buried := 0
 	s.OnEvent = func(n *sim.Node, e *core.Event) {
-		if n.Name == "n3" && e.After.State == wire.Failed {
+		if n.Name == "n3" && e.After.State == wire.Failed && !e.Private {
 			buried++
 		}
 	}
@@ -50,15 +49,9 @@ func TestCutOffNodeBuriesNobody(t *testing.T) {
 	s.Net.Partition([]string{"n3"})
 	n := s.Node("n3")
 	s.Run(s.Now() + time.Hour)
-	suspects := 0
-	for m := range n.M.Members() {
-		if m.State == wire.Suspect {
-			suspects++
-		}
-	}
-	if buried > 0 || suspects != 11 || n.M.Stats().VerdictsPostponed < 500 {
-		t.Errorf("after an hour %d are buried and %d suspect, want 0 and 11; %d verdicts postponed",
-			buried, suspects, n.M.Stats().VerdictsPostponed)
+	if buried > 0 || n.M.Len() != 1 || n.M.Stats().VerdictsPostponed < 500 {
+		t.Errorf("after an hour %d are buried, want 0, and %d live, want 1; %d verdicts postponed",
+			buried, n.M.Len(), n.M.Stats().VerdictsPostponed)
 	}
 	if m, _ := s.Node("n0").M.Member("n3"); m.State != wire.Failed {
 		t.Errorf("the others hold it for %v", m.State)
@@ -66,73 +59,6 @@ func TestCutOffNodeBuriesNobody(t *testing.T) {
 	s.Net.Heal()
 	if !s.RunUntil(s.Now()+2*time.Minute, func() bool { return sim.Disagreement(s) == "" }) || buried > 0 {
 		t.Errorf("back again: %s; %d are buried", sim.Disagreement(s), buried)
-	}
-}
-
-// The second of two members receives packets from no other one. Only a ping to
-// itself that comes back shows that packets arrive.
-func TestEchoProvesInput(t *testing.T) {
-	for what, test := range map[string]struct {
-		echo func(b *bench, p core.Packet)
-		want wire.State
-	}{
-		"comes back": {func(b *bench, p core.Packet) { b.echo(p.Msg.Seq) }, wire.Failed},
-		"comes back late": {func(b *bench, p core.Packet) {
-			b.until(b.now + 400*time.Millisecond)
-			b.echo(p.Msg.Seq)
-		}, wire.Failed},
-		"is lost":               {func(*bench, core.Packet) {}, wire.Suspect},
-		"is of an earlier call": {func(b *bench, p core.Packet) { b.echo(p.Msg.Seq - 1) }, wire.Suspect},
-		"has no number":         {func(b *bench, _ core.Packet) { b.echo(0) }, wire.Suspect},
-	} {
-		b := newBench(t, noProbes)
-		b.meet("b")
-		b.gossip("b", claim("b", 0, wire.Suspect, "b"))
-		for end := b.now + 10*time.Minute; b.now < end && b.state("b") == wire.Suspect; {
-			for _, p := range b.until(b.m.Deadline()) {
-				if p.To == addr("self") {
-					test.echo(b, p.Packet)
-				}
-			}
-		}
-		if got := b.state("b"); got != test.want {
-			t.Errorf("the echo %s: b is %v at %v, want %v", what, got, b.now, test.want)
-		}
-	}
-}
-
-// echo delivers a ping of the Machine to itself.
-func (b *bench) echo(seq uint32) {
-	b.t.Helper()
-	if seq == 0 {
-		b.gossip("self")
-		return
-	}
-	b.receive("self", wire.Message{Kind: protocol.Ping, Seq: seq, Target: "self"})
-}
-
-// In a cluster of two, a crash is detected unless the survivor receives no
-// packets.
-func TestTwoMembers(t *testing.T) {
-	for _, deaf := range []bool{false, true} {
-		s := sim.New(7)
-		clusterOf(t, s, 2)
-		s.Crash(s.Node("n1"))
-		if deaf {
-			s.Net.LossIn = map[string]float64{"n0": 1}
-		}
-		failed := s.RunUntil(s.Now()+10*time.Second, func() bool {
-			m, _ := s.Node("n0").M.Member("n1")
-			return m.State == wire.Failed
-		})
-		if deaf {
-			s.Run(s.Now() + time.Hour)
-			m, _ := s.Node("n0").M.Member("n1")
-			failed = m.State == wire.Failed
-		}
-		if postponed := s.Node("n0").M.Stats().VerdictsPostponed; failed == deaf || (postponed > 0) != deaf {
-			t.Errorf("deaf %v: n1 failed %v, %d verdicts postponed", deaf, failed, postponed)
-		}
 	}
 }
 

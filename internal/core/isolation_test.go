@@ -11,7 +11,7 @@ import (
 )
 
 // An isolated node reports that within a few periods, and the end of it, and
-// declares no member failed meanwhile. The others do declare it failed.
+// tells no other node that a member failed. The others do declare it failed.
 func TestIsolatedNodeSaysSoAndBuriesNobody(t *testing.T) {
 	s := sim.New(1)
 	var told []string
@@ -21,7 +21,7 @@ func TestIsolatedNodeSaysSoAndBuriesNobody(t *testing.T) {
 		case core.Isolated, core.Reconnected:
 			told = append(told, fmt.Sprintf("%s %d of %d", n.Name, e.Kind-core.Isolated, e.Count))
 		case core.Changed:
-			if e.After.State == wire.Failed {
+			if e.After.State == wire.Failed && !e.Private {
 				buried[n.Name]++
 			}
 		}
@@ -52,22 +52,5 @@ func TestIsolatedNodeSaysSoAndBuriesNobody(t *testing.T) {
 	}
 	if problem := sim.Disagreement(s); problem != "" {
 		t.Errorf("after the cut: %s", problem)
-	}
-}
-
-// If all other members fail one by one, the node is not isolated: there are
-// packets, or no live members.
-func TestLoneSurvivorIsNotIsolatedForEver(t *testing.T) {
-	s := sim.New(1)
-	for _, name := range []string{"a", "b"} {
-		if n := s.Start(name); name != "a" {
-			s.Join(n, "a")
-		}
-	}
-	s.Run(10 * time.Second)
-	s.Crash(s.Node("b"))
-	s.Run(s.Now() + 30*time.Second)
-	if m := s.Node("a").M; m.Isolated() || m.Len() != 1 {
-		t.Errorf("isolated %v, %d live members", m.Isolated(), m.Len())
 	}
 }

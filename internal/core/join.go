@@ -13,6 +13,9 @@ type join struct {
 	id       uint32 // returned by Join
 	seq      uint32 // of the request. Each page has its own, so that a duplicate response skips no page
 	addr     string
+	packets  bool   // by pages in packets, and not over a stream
+	tries    int    // number of requests for this page in packets
+	deferred bool   // the other member was too busy
 	periodic bool   // started by the Machine, so no event reports its end
 	isNews   bool   // other members may not know the received updates
 	theirRow uint32 // the first row to request
@@ -45,8 +48,11 @@ func (j *joins) deadline() time.Duration {
 	return next
 }
 
-func (j *joins) find(seq uint32) int {
-	return slices.IndexFunc(j.pending, func(p join) bool { return p.seq == seq })
+// find returns the index of the join that a response is for, or -1. The response
+// over a stream has the whole list, so it is also one if pages were requested
+// meanwhile.
+func (j *joins) find(seq uint32, stream bool) int {
+	return slices.IndexFunc(j.pending, func(p join) bool { return p.seq == seq || stream && p.id == seq })
 }
 
 // joinTimeout is the time after which a join without a response fails. A
@@ -76,6 +82,19 @@ func (m *Machine) Rejoin(now time.Duration, addr string) uint32 {
 	return m.startJoin(addr)
 }
 
+// Knock asks whether a node runs at an address. It costs one packet, while a
+// stream to a silent address takes seconds. A response causes the event Knocked
+// with the returned number. The Machine keeps nothing about it.
+func (m *Machine) Knock(now time.Duration, addr string) uint32 {
+	m.begin(now)
+	msg := m.newPacket(addr, protocol.Compare)
+	msg.Seq, msg.Payload = m.nextSeq(), noBucket
+	return msg.Seq
+}
+
+// noBucket is the digest of an empty list. It is read-only.
+var noBucket = make([]byte, bucketBytes)
+
 // startJoin starts an exchange of member lists that ends with an event.
 func (m *Machine) startJoin(addr string) uint32 {
 	id := m.nextSeq()
@@ -84,7 +103,7 @@ func (m *Machine) startJoin(addr string) uint32 {
 		m.event(Event{Kind: Unanswered, Seq: id})
 		return id
 	}
-	m.addJoin(join{id: id, seq: id, addr: addr})
+	m.addJoin(join{id: id, seq: id, addr: addr, packets: !m.cfg.Streams})
 	return id
 }
 
@@ -102,14 +121,17 @@ func (m *Machine) Abandon(now time.Duration, seq uint32) {
 
 func (m *Machine) sendSync(j *join) {
 	m.stats.Syncs++
-	msg := m.newStream(j.addr, protocol.Sync)
+	msg := m.newMessage(j.addr, protocol.Sync, !j.packets)
 	msg.Seq, *protocol.FirstRow(msg) = j.seq, j.theirRow
-	if m.cfg.Streams {
-		j.retryAt = noDeadline
+	if !j.packets {
+		j.retryAt = m.now + 2*m.ProbeTimeout
 		m.addTable(msg)
 		return
 	}
 	j.retryAt = m.now + m.ProbeTimeout
+	if j.tries++; m.cfg.Streams && j.tries >= maxPageTries {
+		j.retryAt = noDeadline
+	}
 	j.nextRow = m.addPage(msg, j.ourRow)
 	if j.theirRow == 0 {
 		if short := m.cfg.PacketBytes/maxAmplification + 1 - m.cfg.MessageSize(msg); short > 0 {
@@ -118,15 +140,47 @@ func (m *Machine) sendSync(j *join) {
 	}
 }
 
+// maxPageTries is the maximum number of requests for a page in packets while a
+// stream may still bring the whole list.
+const maxPageTries = 4
+
+// StreamFailed reports that the stream of a join or sync could not be opened. It
+// returns false if the join has ended with that, and true if it goes on in
+// packets, which end it with an event.
+func (m *Machine) StreamFailed(now time.Duration, seq uint32) bool {
+	m.begin(now)
+	if seq == m.comparison.seq && seq != 0 {
+		m.comparison.endAt = m.now // see repeatComparison
+		return true
+	}
+	i := slices.IndexFunc(m.joins.pending, func(j join) bool { return j.id == seq })
+	if i < 0 {
+		return false
+	}
+	j := &m.joins.pending[i]
+	if j.tries >= maxPageTries && j.theirRow == 0 {
+		m.joins.pending = slices.Delete(m.joins.pending, i, i+1)
+		return false
+	}
+	j.endAt = min(j.endAt, m.now+maxPageTries*m.ProbeTimeout)
+	if !j.packets {
+		j.retryAt = m.now
+	}
+	return true
+}
+
 // padding is read-only.
 var padding = make([]byte, 1<<15)
 
 // isNews reports whether other members may lack the updates in a response. That
 // is the case if this node had peers before: two clusters may have met. The
 // updates that a new member receives are known to all others.
-func (m *Machine) isNews(seq uint32) bool {
+func (m *Machine) isNews(from Path, seq uint32) bool {
+	if m.SpreadLists {
+		return true
+	}
 	alone := m.table.peers() == 0
-	i := m.joins.find(seq)
+	i := m.joins.find(seq, from.Stream)
 	if i < 0 {
 		return !alone
 	}
@@ -138,10 +192,10 @@ func (m *Machine) isNews(seq uint32) bool {
 }
 
 // failJoin ends a join with an address at which the responding process is this
-// node itself or has its name.
-func (m *Machine) failJoin(seq uint32) {
-	if i := m.joins.find(seq); i >= 0 {
-		m.endJoin(i, Unanswered, "")
+// node itself, or has its name as namesake says.
+func (m *Machine) failJoin(from Path, seq uint32, namesake string) {
+	if i := m.joins.find(seq, from.Stream); i >= 0 {
+		m.endJoin(i, Unanswered, namesake)
 	}
 }
 
@@ -170,6 +224,8 @@ func (m *Machine) advanceJoins() {
 	}
 	for i := range m.joins.pending {
 		if j := &m.joins.pending[i]; m.now >= j.retryAt && m.now < j.endAt {
+			j.packets = j.packets || !j.deferred
+			j.deferred = false
 			m.sendSync(j)
 		}
 	}

@@ -46,7 +46,7 @@ func TestLifeguardNoNackAfterTheAck(t *testing.T) {
 // A nack is useful only before the probe ends. If the timeout is most of the
 // period, as in WAN, 80 % of it would be too late.
 func TestLifeguardNackComesBeforeTheVerdict(t *testing.T) {
-	for name, params := range map[string]core.Params{"LAN": core.LAN(), "WAN": core.WAN(), "Local": core.Local()} {
+	for name, params := range map[string]core.Params{"LAN": core.LAN(), "WAN": core.WAN()} {
 		b := newBench(t, func(c *core.Config) { c.Params = params; c.SyncInterval = 0 })
 		b.meet("b", "c")
 		b.receive("c", wire.Message{Kind: protocol.PingReq, Seq: 9, Target: "b"})

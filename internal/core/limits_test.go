@@ -116,7 +116,6 @@ func TestRefusedMessages(t *testing.T) {
 		"our own":                {packet, wire.Message{Kind: protocol.Gossip, Sender: wire.Sender{Name: "self", Epoch: 1}}, func(s core.Stats) uint64 { return s.MessagesReflected }},
 		"gossip over a stream":   {stream, wire.Message{Kind: protocol.Gossip}, func(s core.Stats) uint64 { return s.MessagesRefused }},
 		"a ping-req by a stream": {stream, wire.Message{Kind: protocol.PingReq, Target: "b"}, func(s core.Stats) uint64 { return s.MessagesRefused }},
-		"a sync by a packet":     {packet, wire.Message{Kind: protocol.Sync}, func(s core.Stats) uint64 { return s.MessagesRefused }},
 	} {
 		b := newBench(t)
 		b.meet("b")

@@ -31,33 +31,44 @@ type Machine struct {
 	relays     relays
 	suspicions suspicions
 	health     health
+	neighbour  neighbour
 	reception  reception
+	solitude   solitude
+	outage     outage
 	conflict   conflict
+	verdict    verdict
 	probation  probation
+	reach      reach
+	witnesses  witnesses
 	departure  departure
 	joins      joins
 	comparison comparison
+	displaced  comparison // with a restarted member; see welcomeAgain
 	difference difference
 	responses  responses
+	questions  questions
 	agreement  agreement
-	broadcasts *broadcasts
 	reliable   *reliableQueue
 
+	pings      []userPing
 	ackPayload []byte
-	lastGossip time.Duration
-	maxClaim   int // size of the largest update that fits into a packet
+	pace       pace
+	receiver   uint32 // protocol.NameHash of the local name
+	maxClaim   int    // size of the largest update that fits into a packet
 }
 
 // input is what the Machine notes about the message that it is processing.
 // begin clears it, so it is empty during a tick or a command.
 type input struct {
-	sender   string // refers to the packet
-	newcomer bool   // the sender was no live member before this message
-	refusal  error  // the reason for which an update of the sender about itself is not admitted
+	sender   string   // refers to the packet
+	from     wire.Ref // of the sender, or wire.Self if it was no live member before this message
+	newcomer bool     // the sender was no live member before this message
+	refusal  error    // the reason for which an update of the sender about itself is not admitted
 	limit    replyLimit
 
 	aboutUs      bool // an update was about this node
 	wrongAboutUs bool // such an update was wrong; the response corrects it
+	accused      bool // such an update said that this node is suspect or has failed
 }
 
 // timers are the times at which periodic work is due, or noDeadline.
@@ -72,7 +83,7 @@ func (t *timers) deadline() time.Duration {
 // scratch is memory that is used again, so that steady traffic allocates
 // nothing. Its content is valid within one function.
 type scratch struct {
-	picked       []wire.Ref    // by pick
+	picked, best []wire.Ref    // by pick
 	update       wire.Update   // by size
 	fingerprints []fingerprint // the rows of another member, in a comparison
 	rows         []wire.Ref    // the rows for the next Sync or SyncReply
@@ -83,15 +94,16 @@ type scratch struct {
 func New(cfg Config, now time.Duration) *Machine {
 	m := &Machine{
 		Params: cfg.Params, cfg: cfg, born: now, now: now,
-		rng:        rand.New(rand.NewPCG(cfg.Seed, cfg.Seed^0x9e3779b97f4a7c15)),
-		next:       timers{gossip: noDeadline, sync: noDeadline, exchange: noDeadline, reconnect: noDeadline, sweep: noDeadline},
-		lastGossip: now - cfg.GossipInterval,
+		rng:      rand.New(rand.NewPCG(cfg.Seed, cfg.Seed^0x9e3779b97f4a7c15)),
+		next:     timers{gossip: noDeadline, sync: noDeadline, exchange: noDeadline, reconnect: noDeadline, sweep: noDeadline},
+		pace:     pace{last: now - cfg.GossipInterval},
+		receiver: protocol.NameHash(cfg.Name), neighbour: neighbour{position: protocol.Position(cfg.Name)},
 	}
-	m.seq = m.rng.Uint32()
+	m.seq = m.rng.Uint32() % protocol.FirstWatchSeq
 	m.health.max = cfg.HealthMax
 	m.table.names.secret = m.rng.Uint64()
 	m.table.add(m.keepIdentity(Identity{cfg.Name, cfg.Addr, cfg.Meta, cfg.Token, cfg.Epoch}))
-	m.self().state, m.self().changed = wire.Alive, now
+	m.self().state = wire.Alive
 	m.table.count(wire.Alive, +1)
 	// A random phase, so that nodes that started together do not probe at
 	// the same time.
@@ -124,8 +136,15 @@ func (m *Machine) Receive(now time.Duration, from Path, msg *wire.Message) {
 		m.receiveVisit(from, msg)
 		return
 	}
-	m.in.newcomer = m.isNewcomer(&msg.Sender)
-	m.applyClaims(msg)
+	if msg.Kind == protocol.PingReq && msg.Target == msg.Sender.Name {
+		m.receiveAddressCheck(from, msg)
+		return
+	}
+	m.findSender(&msg.Sender)
+	restarted := m.isRestart(&msg.Sender)
+	m.notePacket(from)
+	m.noteAddressed(msg)
+	m.applyClaims(from, msg)
 	if m.refuseSender(from, msg) {
 		return
 	}
@@ -141,19 +160,13 @@ func (m *Machine) Receive(now time.Duration, from Path, msg *wire.Message) {
 	case protocol.Sync:
 		m.receiveSync(from, msg)
 	case protocol.SyncReply:
-		m.receiveSyncReply(msg)
+		m.receiveSyncReply(from, msg)
 	case protocol.Compare:
 		m.receiveCompare(from, msg)
 	case protocol.Comparison:
-		m.receiveComparison(msg)
+		m.receiveComparison(from, msg)
 	case protocol.User:
 		m.receiveUser(from, msg)
-	case protocol.Gossip:
-		m.receiveBroadcasts(msg, false)
-	case protocol.Fetch:
-		m.receiveFetch(from, msg)
-	case protocol.Fetched:
-		m.receiveFetched(from, msg)
 	case protocol.Receipt:
 		m.receiveReceipt(msg)
 	case protocol.Refusal:
@@ -162,25 +175,31 @@ func (m *Machine) Receive(now time.Duration, from Path, msg *wire.Message) {
 		m.receiveUserState(from, msg)
 	}
 	m.correctSender(from, msg)
+	m.checkAfter(from, msg)
+	if restarted {
+		m.welcomeBack(from, msg)
+	}
 }
 
 // Tick does the work that is due at now.
 func (m *Machine) Tick(now time.Duration) {
 	m.begin(now)
 	m.expireRelays()
-	m.advanceProbe()
+	m.advanceProbe(&m.probe)
+	m.advanceChecks()
 	m.expireSuspicions()
 	m.advanceJoins()
 	m.advanceDeparture()
 	m.endProbation()
+	m.advanceCheck()
+	m.endSolitude()
 	m.startProbe()
 	m.startSync()
+	m.repeatComparison()
 	m.startStateExchange()
 	m.sweep()
 	m.reconnect()
 	m.gossip()
-	m.push()
-	m.sweepCasts()
 	m.retransmit()
 }
 
@@ -190,8 +209,9 @@ const lateShare = 4
 
 // Deadline returns the time at which Tick next has work.
 func (m *Machine) Deadline() time.Duration {
-	return min(m.next.deadline(), m.probe.deadline(), m.relays.deadline(), m.suspicions.deadline(),
-		m.joins.deadline(), m.departure.deadline(), m.probation.deadline(), m.broadcasts.deadline(), m.reliable.deadline())
+	return min(m.next.deadline(), m.probe.deadline(), m.outage.deadline(), m.solitude.deadline(),
+		m.relays.deadline(), m.suspicions.deadline(), m.comparison.deadline(),
+		m.joins.deadline(), m.departure.deadline(), m.probation.deadline(), m.reach.deadline(), m.reliable.deadline())
 }
 
 // Packets returns the messages to send after the last input.
@@ -209,7 +229,7 @@ func (m *Machine) Member(name string) (wire.Member, bool) {
 	if !ok {
 		return wire.Member{}, false
 	}
-	return m.table.member(ref), true
+	return m.view(ref), true
 }
 
 // Members returns an iterator over the members in all states, the local one
@@ -220,7 +240,7 @@ func (m *Machine) Members() iter.Seq[wire.Member] {
 			return
 		}
 		for ref := range m.table.refs() {
-			if !yield(m.table.member(ref)) {
+			if !yield(m.view(ref)) {
 				return
 			}
 		}
@@ -239,10 +259,14 @@ func (m *Machine) RoundTrip(name string) (smoothed, deviation time.Duration, ok 
 }
 
 // Len returns the number of live members, including the local one.
-func (m *Machine) Len() int { return m.table.live }
+func (m *Machine) Len() int { return m.table.live - m.solitude.failed }
 
 // Health returns the local health: 0 is good, and HealthMax is the worst.
 func (m *Machine) Health() int { return m.health.score }
+
+// View returns a number that stands for the live members that this node knows.
+// Nodes with the same view have the same number.
+func (m *Machine) View() uint64 { return uint64(m.digest()) }
 
 // Stats returns the counters.
 func (m *Machine) Stats() Stats { return m.stats }
@@ -257,9 +281,17 @@ func (m *Machine) Resumed(now time.Duration) {
 
 func (m *Machine) begin(now time.Duration) {
 	// A clock that runs backwards would extend all deadlines.
+	before := m.now
 	m.now = max(now, m.now)
-	if m.now-m.Deadline() >= m.ProbeTimeout/lateShare {
+	if due := m.Deadline(); m.now-due >= m.ProbeTimeout/lateShare {
 		m.reception.resumed = m.now
+		m.reception.paused += m.now - max(due, before)
+	}
+	if m.reception.unable {
+		m.reception.muted += m.now - before
+		if m.reception.muted >= m.ProbeTimeout {
+			m.reception.stuck = m.now
+		}
 	}
 	m.in = input{}
 	m.out.reset()
@@ -270,9 +302,8 @@ func (m *Machine) event(e Event) { m.out.events = append(m.out.events, e) }
 func (m *Machine) self() *row { return &m.table.rows[wire.Self] }
 
 func (m *Machine) nextSeq() uint32 {
-	m.seq++
-	if m.seq == 0 { // 0 means that there is no request
-		m.seq++
+	if m.seq++; m.seq >= protocol.FirstWatchSeq {
+		m.seq = 1 // 0 means that there is no request
 	}
 	return m.seq
 }

@@ -1,6 +1,7 @@
 package core
 
 import (
+	"slices"
 	"time"
 
 	"github.com/swim-go/swim/internal/protocol"
@@ -49,7 +50,8 @@ const (
 	// Synced: the member By responded to the Join with number Seq, which
 	// has ended.
 	Synced
-	// Unanswered: the Join with number Seq has timed out.
+	// Unanswered: the Join with number Seq has timed out, or another process
+	// with this node's name, By, responded.
 	Unanswered
 	// Refused: the member By does not admit this node, and the Join with
 	// number Seq, if it is not 0, has ended. Without By, this node does not
@@ -68,14 +70,15 @@ const (
 	// Barred: the other members declared this node failed again. It refutes
 	// that after Count seconds without further problems.
 	Barred
-	// BroadcastDelivered: the Payload of a broadcast from By on the channel
-	// Text.
-	BroadcastDelivered
-	// Acknowledged: By has received the SendReliable with number Seq.
+	// Acknowledged: By has received the SendReliable with number Seq, or has
+	// responded to the Ping with that number after the time Took.
 	Acknowledged
 	// Undelivered: the SendReliable with number Seq has failed, because By
 	// has gone or did not respond.
 	Undelivered
+	// DeclaredFailed: By has declared this node failed, and this node did not
+	// know.
+	DeclaredFailed
 	// Conflicted: another process, at After.Addr, has the same name as this
 	// node.
 	Conflicted
@@ -84,8 +87,23 @@ const (
 	Pinged
 	// StateDue: the users' state should be exchanged with After now.
 	StateDue
-	// BroadcastsMissed: Count broadcasts of After were given up.
-	BroadcastsMissed
+	// Knocked: a node runs at the address of the Knock with number Seq.
+	Knocked
+	// PacketsBlocked: other members respond over streams, and no packets
+	// arrive.
+	PacketsBlocked
+	// StreamsBlocked: After responds to packets, but not over streams.
+	StreamsBlocked
+	// AddressChecked: a check of the announced address has ended; Unreached has
+	// the result. The member By, if any, did not reach this node there, and
+	// sends its responses to the address Text.
+	AddressChecked
+	// NotTaken: the SendReliable with number Seq has arrived, but the user of
+	// By takes no messages.
+	NotTaken
+	// Probed: a probe of After has ended. Took is the round-trip time if After
+	// responded directly, and otherwise 0. Requires Config.Probes.
+	Probed
 )
 
 // Event is one change or message that a Machine reports to its node.
@@ -93,6 +111,9 @@ type Event struct {
 	Kind          EventKind
 	Before, After wire.Member
 	Reason        protocol.Reason
+	// Private marks a Changed that only the users of this node see, because
+	// it hears no other one, or did not until now.
+	Private bool
 	// By is the accuser, or the member on the other side.
 	By    string
 	Seq   uint32
@@ -110,6 +131,7 @@ type outbox struct {
 	events  []Event
 	msgs    []*wire.Message
 	payload []byte // memory for the payloads that the Machine makes itself
+	quiet   bool   // free the memory with the next input
 }
 
 // keepUpdates is the maximum capacity that a message keeps, so that one full
@@ -124,6 +146,9 @@ const keepPayload = 1 << 11
 const keepEvents = 256
 
 func (o *outbox) reset() {
+	if o.quiet {
+		*o = outbox{}
+	}
 	clear(o.packets)
 	clear(o.events)
 	o.packets = o.packets[:0]
@@ -135,6 +160,15 @@ func (o *outbox) reset() {
 	if cap(o.payload) > keepPayload {
 		o.payload = nil
 	}
+}
+
+// reserve makes space for n more events, which space returns if it is set.
+func (o *outbox) reserve(n int, space func(int) []Event) {
+	if space == nil {
+		o.events = slices.Grow(o.events, n)
+		return
+	}
+	o.events = append(space(len(o.events)+n), o.events...)
 }
 
 // retract removes the last packet, because it turned out to be empty or too
@@ -152,11 +186,12 @@ func (o *outbox) message() *wire.Message {
 	if cap(m.Updates) > keepUpdates {
 		m.Updates = nil
 	}
-	if cap(m.Broadcasts) > keepUpdates {
-		m.Broadcasts = nil
-	}
 	return m
 }
 
 // noDeadline is later than all times.
 const noDeadline = time.Duration(1<<63 - 1)
+
+// ClearOutputs removes the outputs of the last input, which the caller has passed
+// on. Otherwise a caller that passes on outputs without an input repeats them.
+func (m *Machine) ClearOutputs() { m.out.reset() }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/effort"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/internal/sim"
 	"github.com/swim-go/swim/selector"
@@ -99,6 +100,9 @@ func TestPaper42Refutation(t *testing.T) {
 			b.meet("b", "c", "d")
 			b.gossip("c", claim("self", accused, state, "d"))
 			b.want("self", wire.Alive, accused+1)
+			if state == wire.Failed && len(b.events) > 0 && b.events[0].Kind == core.DeclaredFailed {
+				b.events = b.events[1:] // it is told of the verdict too
+			}
 			if len(b.events) != 1 || b.events[0].Kind != core.LocalChanged || b.events[0].Reason != protocol.Refuted || b.events[0].After.Incarnation != accused+1 {
 				t.Errorf("the accused tells its owner %+v, want its new incarnation", b.events)
 			}
@@ -158,9 +162,10 @@ func TestPaper42Overrides(t *testing.T) {
 // SWIM 4.3: at most 2n-1 periods pass between two probes of a member by another
 // one, and before the first probe after it joined. Here with Machines, while
 // members join and leave all the time. A random selector exceeds the bound, so
-// the test can fail.
+// the test can fail. Between the probes of neighbours, the bound is twice as long.
 func TestPaper43RoundRobinBound(t *testing.T) {
-	for seed := range uint64(4) {
+	effort.Long(t)
+	for seed := range uint64(effort.Rounds(2, 4)) {
 		if gap, probes := longestGap(seed, nil); gap > 0 || probes < 400 {
 			t.Errorf("seed %d: after %d probes somebody waits for %d too long", seed, probes, gap)
 		}
@@ -176,6 +181,7 @@ func TestPaper43RoundRobinBound(t *testing.T) {
 func longestGap(seed uint64, newSelector func() core.Selector) (excess, probes int) {
 	s := sim.New(seed)
 	s.NewSelector = newSelector
+	s.Configure = func(_ *sim.Node, c *core.Config) { c.Neighbours = false }
 	type wait struct{ since, peers int }
 	waits := map[string]*wait{}
 	s.OnEvent = func(n *sim.Node, e *core.Event) {

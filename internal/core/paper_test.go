@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/effort"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/wire"
 )
@@ -46,7 +47,7 @@ func TestPaper31PingIsAcked(t *testing.T) {
 	b := newBench(t)
 	b.receive("x", wire.Message{Kind: protocol.Ping, Seq: 77, Target: "self"})
 	ack := b.only(protocol.Ack)
-	if ack.To != addr("x") || ack.Msg.Seq != 77 || ack.Msg.Target != "self" || ack.Stream {
+	if ack.To != addr("x") || ack.Msg.Seq != 77 || protocol.AckTarget(ack.Msg) != "self" || ack.Stream {
 		t.Errorf("%+v %+v", ack, ack.Msg)
 	}
 }
@@ -183,6 +184,7 @@ func TestPaper41PiggybackOnEverything(t *testing.T) {
 // base of 10 of n+1, rounded up, and λ is RetransmitMult. Below 100 members it
 // is one more.
 func TestPaper41TransmitLimit(t *testing.T) {
+	effort.Long(t)
 	for _, test := range []struct {
 		n, lambda, want int
 	}{

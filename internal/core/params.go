@@ -43,6 +43,9 @@ type Timing struct {
 	// ForgetAfter is the time for which failed and departed members are kept,
 	// so that old updates do not bring them back.
 	ForgetAfter time.Duration
+	// DisableCrashDetection turns package watch off. The Machine does not use
+	// it.
+	DisableCrashDetection bool
 }
 
 // Params are all numbers of the protocol: Timing, and those that only
@@ -50,6 +53,19 @@ type Timing struct {
 type Params struct {
 	Timing
 
+	FailureTiming
+	// SpreadLists gossips the updates that this node receives in a join. Members of another
+	// protocol need it: they have no digests, so an update that gossip misses
+	// waits for the next sync.
+	SpreadLists bool
+	// HealthMax is Lifeguard's S: the maximum factor by which a node that
+	// seems slow extends its own probe interval and timeout. 0 turns that off.
+	HealthMax int
+}
+
+// FailureTiming has the parameters, besides Timing, that decide how long a silent
+// member has until it is declared failed. Machine.SetFailureTiming changes them.
+type FailureTiming struct {
 	// SuspicionMaxMult is Lifeguard's β: the suspicion timeout begins at β
 	// times its minimum and shrinks with each confirmation. 1 makes it fixed,
 	// as in SWIM.
@@ -58,9 +74,15 @@ type Params struct {
 	// shrink the suspicion timeout to its minimum. Unless it is 0, a failure
 	// needs two accusers in a cluster of three or more.
 	Confirmations int
-	// HealthMax is Lifeguard's S: the maximum factor by which a node that
-	// seems slow extends its own probe interval and timeout. 0 turns that off.
-	HealthMax int
+	// LeastSuspicion is a minimum of the suspicion timeout for clusters of up to
+	// ten members. It grows with the logarithm of the size. Members of another
+	// protocol need it that believe the first report of a failure. 0 is none.
+	LeastSuspicion time.Duration
+	// LoneTime is the time without packets after which the others count as
+	// failed for the users of this node, if their ports refuse connections or
+	// there is only one. Members of another protocol need it. 0 means the times
+	// in isolation.go and solitude.go.
+	LoneTime time.Duration
 }
 
 // LAN returns the defaults. They suit a local network or a data centre.
@@ -80,9 +102,8 @@ func LAN() Params {
 			SeedInterval:      30 * time.Second,
 			ForgetAfter:       time.Hour,
 		},
-		SuspicionMaxMult: 3,
-		Confirmations:    1,
-		HealthMax:        8,
+		FailureTiming: FailureTiming{SuspicionMaxMult: 3, Confirmations: 1},
+		HealthMax:     8,
 	}
 }
 
@@ -97,14 +118,5 @@ func WAN() Params {
 	p.ReturnDelay = time.Minute
 	p.ReconnectInterval = 30 * time.Second
 	p.SyncInterval = time.Minute
-	return p
-}
-
-// Local is for nodes that share one machine.
-func Local() Params {
-	p := LAN()
-	p.ProbeTimeout = 200 * time.Millisecond
-	p.GossipInterval = 100 * time.Millisecond
-	p.SyncInterval = 15 * time.Second
 	return p
 }

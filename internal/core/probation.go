@@ -21,8 +21,14 @@ type probation struct {
 	incarnation uint32        // the incarnation to refute
 	accuser     string        // the member that sent the last verdict
 	delay       time.Duration
-	returnAt    time.Duration
-	identity    *Identity // changed during the probation, to be announced at its end
+	returnAt    time.Duration // 0 while there is no delay
+	identity    *Identity     // changed during the probation, to be announced at its end
+
+	// unreached reports that the refutation waits until this node is reached at
+	// its announced address; see reach. declared reports that it has been
+	// declared failed meanwhile, and declaredAt when.
+	unreached, declared bool
+	declaredAt          time.Duration
 }
 
 const (
@@ -30,13 +36,16 @@ const (
 	forgiveAfter = 5 * time.Minute
 	// maxDelayDoublings limits the delay to 16 times ReturnDelay.
 	maxDelayDoublings = 4
+	// returnedPeriods is the number of periods for which a member that has
+	// returned may still send verdicts from before.
+	returnedPeriods = 60
 	// healthyPeriods is the maximum number of periods without a packet at the
 	// end of the delay.
 	healthyPeriods = 3
 )
 
 func (p *probation) deadline() time.Duration {
-	if !p.waiting {
+	if !p.waiting || p.unreached {
 		return noDeadline
 	}
 	return p.returnAt
@@ -45,7 +54,7 @@ func (p *probation) deadline() time.Duration {
 // delaysRefutation reports whether the refutation of an update has to wait.
 func (m *Machine) delaysRefutation(u *wire.Update) bool {
 	p := &m.probation
-	if m.ReturnDelay <= 0 {
+	if m.ReturnDelay <= 0 || m.table.peers() <= 1 { // of two members, one that returns is not too many
 		return false
 	}
 	if u.State != wire.Failed {
@@ -57,6 +66,32 @@ func (m *Machine) delaysRefutation(u *wire.Update) bool {
 		p.incarnation, p.accuser = max(p.incarnation, u.Incarnation), m.keepName(m.in.sender)
 		return true
 	}
+	if m.lost(u.From) || m.lost(m.in.sender) || !m.startDelay() {
+		return false
+	}
+	p.waiting, p.incarnation, p.accuser = true, u.Incarnation, m.keepName(m.in.sender)
+	return true
+}
+
+// lost reports whether this node and a member have lost each other: this node has
+// declared it failed too, and its process had lived on. Then the network was cut
+// between the two, and neither is the problem. If this node waited, the members on
+// its own side would hear of the verdict, and declare it failed as well.
+func (m *Machine) lost(name string) bool { return m.lostWithin(name, returnedPeriods) }
+
+func (m *Machine) lostWithin(name string, periods time.Duration) bool {
+	ref, ok := m.table.find(name)
+	if !ok || ref == wire.Self {
+		return false
+	}
+	r := &m.table.rows[ref]
+	return r.state == wire.Failed || r.flags.has(returned) && m.now-m.table.changed[ref] < periods*m.ProbeInterval
+}
+
+// startDelay counts a verdict. It starts the delay of the refutation and returns
+// true, unless the verdict is the only recent one.
+func (m *Machine) startDelay() bool {
+	p := &m.probation
 	p.verdicts -= min(p.verdicts, int((m.now-p.last)/forgiveAfter))
 	p.verdicts++
 	p.last = m.now
@@ -64,20 +99,73 @@ func (m *Machine) delaysRefutation(u *wire.Update) bool {
 		return false
 	}
 	p.delay = m.ReturnDelay << min(p.verdicts-2, maxDelayDoublings)
-	p.waiting, p.incarnation, p.accuser, p.returnAt = true, u.Incarnation, m.keepName(m.in.sender), m.now+p.delay
+	p.returnAt = m.now + p.delay
 	m.event(Event{Kind: Barred, Count: int((p.delay + time.Second - 1) / time.Second)})
 	return true
 }
 
+// withholdRefutation notes a suspicion or a verdict while no member reaches this
+// node at its announced address.
+func (m *Machine) withholdRefutation(u *wire.Update) {
+	p := &m.probation
+	if u.State == wire.Failed && !p.declared {
+		p.declared, p.declaredAt = true, m.now
+	}
+	p.incarnation, p.accuser = max(p.incarnation, u.Incarnation), m.keepName(m.in.sender)
+	if !p.unreached {
+		p.waiting, p.unreached = true, true
+		m.startCheck("", witnessTries)
+	}
+}
+
+// releaseRefutation refutes what was withheld, because this node was reached at
+// its announced address. If that has changed often, it waits again. A delay that
+// had begun before goes on: where many packets are lost, the address seems to
+// change more often than the longest delay ends.
+func (m *Machine) releaseRefutation() {
+	p := &m.probation
+	if !p.unreached {
+		return
+	}
+	declared := p.declared
+	p.unreached, p.declared = false, false
+	if p.returnAt > 0 {
+		return
+	}
+	if !declared || m.ReturnDelay <= 0 || m.table.peers() <= 1 || !m.startDelay() {
+		m.refuteVerdict()
+	}
+}
+
+// admitSuspicion confirms a suspicion of this node, because no member reaches it
+// at its announced address. The only other member needs that to declare it
+// failed: it hears this node, and cannot know that its suspicion has arrived.
+func (m *Machine) admitSuspicion() {
+	if p := &m.probation; p.unreached && !p.declared {
+		u := wire.Update{Member: m.Local(), From: m.cfg.Name}
+		u.State, u.Incarnation = wire.Suspect, p.incarnation
+		m.disseminate(u)
+	}
+}
+
+// isOut reports whether this node was declared failed and does not refute it,
+// because no member reaches it at its announced address. It then describes
+// itself as failed: the others may have forgotten it, and would list it again.
+func (m *Machine) isOut() bool {
+	return m.probation.unreached && m.probation.declared && m.self().state == wire.Alive
+}
+
 // extend starts the delay again, because there is still a problem.
 func (p *probation) extend(now time.Duration) {
-	p.returnAt = now + p.delay
+	if p.returnAt > 0 && !p.unreached {
+		p.returnAt = now + p.delay
+	}
 }
 
 // endProbation refutes the verdict at the end of the delay.
 func (m *Machine) endProbation() {
 	p := &m.probation
-	if !p.waiting || m.now < p.returnAt {
+	if !p.waiting || p.unreached || m.now < p.returnAt {
 		return
 	}
 	if m.now-m.reception.last > healthyPeriods*m.ProbeInterval {
@@ -91,7 +179,7 @@ func (m *Machine) endProbation() {
 // directly, because it may be among no live members that this node knows.
 func (m *Machine) refuteVerdict() {
 	p := &m.probation
-	p.waiting = false
+	p.waiting, p.returnAt = false, 0
 	if m.self().state == wire.Left {
 		return
 	}
@@ -103,7 +191,7 @@ func (m *Machine) refuteVerdict() {
 	}
 	m.refuteAbove(p.incarnation, before)
 	if ref, ok := m.table.find(p.accuser); ok && ref != wire.Self {
-		m.addUpdate(m.newPacket(m.table.addr(ref), protocol.Gossip), m.claim(wire.Self))
+		m.addUpdate(m.newPacketFor(ref, protocol.Gossip), m.claim(wire.Self))
 	}
 }
 
@@ -111,8 +199,13 @@ func (m *Machine) refuteVerdict() {
 // refutes that.
 func (m *Machine) OnProbation() bool { return m.probation.waiting }
 
-// clearProbation ends the probation and forgets all verdicts.
+// clearProbation ends the probation and forgets all verdicts. It does not make
+// this node reachable.
 func (m *Machine) clearProbation() {
+	if m.probation.unreached {
+		m.probation.verdicts, m.probation.returnAt = 0, 0
+		return
+	}
 	if m.probation.waiting {
 		m.refuteVerdict()
 	}

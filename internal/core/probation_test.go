@@ -184,3 +184,29 @@ func TestFlippingMemberSettles(t *testing.T) {
 		t.Errorf("five minutes later: %s", sim.Disagreement(s))
 	}
 }
+
+// Where many packets are lost, a node seems to be unreached now and then. That
+// does not start the delay again, or it would never end.
+func TestProbationEndsWhereTheAddressIsInDoubt(t *testing.T) {
+	b := newBench(t, func(c *core.Config) { c.Selector = new(idle) })
+	b.meet("b", "c", "d")
+	b.judged("c")
+	b.judged("c")
+	for range 4 {
+		b.until(b.now + 2*time.Second)
+		b.judged("c")
+		b.failChecks(time.Second)
+		b.judged("c")
+		if !b.m.Unreached() || !b.m.OnProbation() {
+			t.Fatalf("at %v: unreached %v, on probation %v", b.now, b.m.Unreached(), b.m.OnProbation())
+		}
+		b.receive("d", wire.Message{Kind: protocol.Ping, Seq: 1, Target: "self"})
+	}
+	if b.m.Unreached() || !b.m.OnProbation() {
+		t.Fatalf("before the end of the delay: unreached %v, on probation %v", b.m.Unreached(), b.m.OnProbation())
+	}
+	b.among("d", b.now+4*time.Second)
+	if b.m.OnProbation() {
+		t.Error("the delay has not ended after 16 s, want 15 s")
+	}
+}

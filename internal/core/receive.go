@@ -20,14 +20,8 @@ func (m *Machine) accept(from Path, msg *wire.Message) bool {
 	if msg.Sender.Name == m.cfg.Name {
 		if msg.Sender.Epoch == m.epoch() {
 			m.stats.MessagesReflected++
-			if msg.Kind == protocol.Ping && msg.Seq == m.reception.selfPing && m.reception.selfPing != 0 {
-				// Packets arrive here; see pingSelf. One more,
-				// because the ping may come back within the
-				// resolution of the clock.
-				m.reception.last = m.now + 1
-			}
 			if msg.Kind == protocol.Sync { // no other node will respond
-				m.failJoin(msg.Seq)
+				m.failJoin(from, msg.Seq, "")
 			}
 		} else {
 			m.receiveFromNamesake(from, msg)
@@ -58,15 +52,14 @@ func (m *Machine) accept(from Path, msg *wire.Message) bool {
 			m.stats.MessagesRefused++
 			return false
 		}
-	case protocol.Visit:
-		if !from.Stream {
-			m.stats.MessagesRefused++
+		// The same for updates: if this process has the address of a
+		// failed member of another cluster, they would merge the two.
+		if to := *protocol.Receiver(msg); to != 0 && to != m.receiver {
+			m.stats.MessagesMisdirected++
 			return false
 		}
-	case protocol.Sync:
-		// The response is the whole member list. By packet, an attacker
-		// could direct it to a third party.
-		if !from.Stream && m.cfg.Streams {
+	case protocol.Visit:
+		if !from.Stream {
 			m.stats.MessagesRefused++
 			return false
 		}
@@ -75,14 +68,17 @@ func (m *Machine) accept(from Path, msg *wire.Message) bool {
 }
 
 // applyClaims applies the updates in a message.
-func (m *Machine) applyClaims(msg *wire.Message) {
-	m.notePacket()
+func (m *Machine) applyClaims(from Path, msg *wire.Message) {
 	if m.reception.blocked { // members may have missed the last call meanwhile
 		m.reception.blocked, m.reception.resumed = false, m.now
 	}
 	isSync := msg.Kind == protocol.Sync || msg.Kind == protocol.SyncReply
-	spread := msg.Kind != protocol.SyncReply || m.isNews(msg.Seq)
+	spread := msg.Kind != protocol.SyncReply || m.isNews(from, msg.Seq)
 	m.in.sender = msg.Sender.Name
+	if n := min(len(msg.Updates), m.cfg.MaxMembers); msg.Kind == protocol.SyncReply && m.table.size() == 1 && n > minSlots {
+		m.table.reserve(n) // this node joins: nearly all are new
+		m.out.reserve(n, m.cfg.EventSpace)
+	}
 	for i := range msg.Updates {
 		m.applyClaim(&msg.Updates[i], isSync, spread)
 	}
@@ -90,11 +86,21 @@ func (m *Machine) applyClaims(msg *wire.Message) {
 
 func (m *Machine) receivePing(from Path, msg *wire.Message) {
 	ack := m.newResponse(from, protocol.Ack)
-	ack.Seq, ack.Target, *protocol.ViewDigest(ack) = msg.Seq, m.cfg.Name, m.digest()
+	ack.Seq = msg.Seq
+	if view := m.digest(); view != *protocol.ViewDigest(msg) {
+		*protocol.ViewDigest(ack) = view
+	}
 	if m.self().state == wire.Left && !m.in.wrongAboutUs {
 		m.addUpdate(ack, m.claim(wire.Self)) // otherwise a member that leaves at the same time would rely on this node
 	}
 	m.addCorrections(ack, &msg.Sender)
+	if from.Stream { // packets with the news may not reach the sender
+		if !m.wasPaused() { // otherwise it may just have waited for this node
+			m.notePackets(m.in.from, true)
+		}
+		m.listNewer(msg.Updates)
+		m.addRows(ack, true)
+	}
 	m.addAckPayload(ack, from)
 	m.piggyback(ack)
 	if ref, ok := m.table.find(msg.Sender.Name); ok && m.table.is(ref, msg.Sender.Name, msg.Sender.Epoch) && m.table.peer(ref) {

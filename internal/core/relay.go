@@ -1,6 +1,7 @@
 package core
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -15,10 +16,12 @@ type relay struct {
 	askerSeq uint32
 	seq      uint32 // of the ping to the target
 	target   string
+	view     uint32 // digest in the ping
 	began    time.Duration
 	nackAt   time.Duration
 	endAt    time.Duration
 	nacked   bool
+	isCheck  bool // of the address that the asker itself announces; see reach
 }
 
 // relays holds at most maxRelays entries, so a search in it is cheap.
@@ -64,11 +67,8 @@ func (m *Machine) receivePingReq(from Path, msg *wire.Message) {
 		return
 	}
 	r := relay{
-		asker: from.Addr, limit: m.in.limit, askerSeq: msg.Seq, seq: m.nextSeq(), target: m.table.name(ref), began: m.now,
-		// After 80 % of the timeout (Lifeguard), so that the nack
-		// arrives within it, or of the rest of the asker's period if
-		// that is shorter.
-		nackAt: m.now + min(m.ProbeTimeout, m.ProbeInterval-m.ProbeTimeout)*8/10,
+		asker: from.Addr, limit: m.in.limit, askerSeq: msg.Seq, seq: m.nextSeq(), target: m.table.name(ref), view: m.digest(), began: m.now,
+		nackAt: m.now + m.nackDelay(),
 		// Long enough for confirmByRelay: a suspicion of the target
 		// arrives in that time.
 		endAt: m.now + 2*m.ProbeInterval,
@@ -82,10 +82,17 @@ func (m *Machine) receivePingReq(from Path, msg *wire.Message) {
 	m.ping(m.newPacket(m.table.addr(ref), protocol.Ping), ref, r.seq)
 }
 
+// nackDelay returns the time after which a relay sends a nack: 80 % of the
+// timeout (Lifeguard), so that the nack arrives within it, or of the rest of the
+// asker's period if that is shorter.
+func (m *Machine) nackDelay() time.Duration {
+	return min(m.ProbeTimeout, m.ProbeInterval-m.ProbeTimeout) * 8 / 10
+}
+
 // ackRelay forwards an ack of the target to the asker, even after the nack.
 func (m *Machine) ackRelay(msg *wire.Message) bool {
 	i := slices.IndexFunc(m.relays.pending, func(r relay) bool {
-		return r.seq == msg.Seq && r.target == msg.Target && r.target == msg.Sender.Name
+		return r.seq == msg.Seq && r.target == protocol.AckTarget(msg) && r.target == msg.Sender.Name
 	})
 	if i < 0 {
 		return false
@@ -93,9 +100,12 @@ func (m *Machine) ackRelay(msg *wire.Message) bool {
 	r := m.relays.pending[i]
 	m.relays.pending = slices.Delete(m.relays.pending, i, i+1)
 	m.relays.settle()
+	if r.isCheck { // the ping was the answer
+		return true
+	}
 	m.in.limit = r.limit
 	ack := m.newPacket(r.asker, protocol.Ack)
-	ack.Seq, ack.Target = r.askerSeq, r.target
+	ack.Seq, ack.Target, *protocol.ViewDigest(ack) = r.askerSeq, r.target, cmp.Or(*protocol.ViewDigest(msg), r.view)
 	m.piggyback(ack)
 	return true
 }
@@ -113,10 +123,15 @@ func (m *Machine) expireRelays() {
 			m.in.limit = r.limit
 			nack := m.newPacket(r.asker, protocol.Nack)
 			nack.Seq, nack.Target = r.askerSeq, r.target
+			if r.isCheck {
+				nack.Payload = []byte(r.asker)
+			}
 			if r.limit.bytes > 0 { // leave the same space for an ack
 				m.in.limit.bytes = max(r.limit.bytes-m.cfg.MessageSize(nack), 1)
 			}
-			m.piggyback(nack)
+			if !r.isCheck { // any host can request one in the name of another
+				m.piggyback(nack)
+			}
 			if r.limit.bytes > 0 { // the rest is for an ack
 				r.limit.bytes = max(r.limit.bytes-m.cfg.MessageSize(nack), 1)
 			}
@@ -144,14 +159,18 @@ func (m *Machine) relayTimedOut(name string) bool {
 // timedOut reports whether the target of a relay should have responded by now.
 // The result does not count if this node was paused meanwhile, received no
 // packets or has failed probes: a node that loses four of five packets is a bad
-// witness.
+// witness. An address check does not count either. A suspect requests it, so in a
+// network that loses packets, one lost ping would confirm each suspicion.
 func (m *Machine) timedOut(r *relay) bool {
-	return r.nacked && r.began >= m.reception.resumed && r.began < m.reception.last && m.health.score == 0
+	if ref, ok := m.table.find(r.target); ok && m.connecting(ref) {
+		return false // it has not got the ping yet
+	}
+	return r.nacked && !r.isCheck && r.began >= m.reception.resumed && r.began < m.reception.last && m.health.score == 0
 }
 
 // confirmByRelay confirms an existing suspicion when the relay has timed out.
 func (m *Machine) confirmByRelay(r *relay) {
-	if ref, ok := m.table.find(r.target); ok && m.timedOut(r) && m.table.rows[ref].state == wire.Suspect {
+	if ref, ok := m.table.find(r.target); ok && m.table.rows[ref].state == wire.Suspect && m.timedOut(r) {
 		m.confirm(ref, m.cfg.Name)
 	}
 }

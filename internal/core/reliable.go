@@ -1,7 +1,6 @@
 package core
 
 import (
-	"slices"
 	"time"
 
 	"github.com/swim-go/swim/internal/protocol"
@@ -29,10 +28,12 @@ type receivedID struct {
 }
 
 // reliableQueue holds the payloads without a receipt, and the IDs of the
-// received ones. It is nil until it is needed.
+// received ones. It is nil until it is needed. There may be thousands of them, so
+// only retransmit looks at all.
 type reliableQueue struct {
-	pending []reliableSend
-	due     time.Duration // the earliest retryAt or endAt
+	pending []reliableSend // in any order
+	bySeq   map[uint32]int // the indexes of pending
+	due     time.Duration  // no retryAt or endAt is earlier
 	seen    map[receivedID]struct{}
 	order   []receivedID // a ring with the keys of seen
 	oldest  int
@@ -40,7 +41,7 @@ type reliableQueue struct {
 
 const (
 	// maxReliable is the maximum number of payloads without a receipt.
-	maxReliable = 1024
+	maxReliable = 1 << 14
 	// maxReceivedIDs is the number of IDs that are remembered, so that no
 	// payload is delivered twice. It suffices for 2,000 payloads a second
 	// during SendTimeout. Each ID takes about 100 bytes.
@@ -50,8 +51,8 @@ const (
 )
 
 // SendReliable sends a payload to a member until it is acknowledged. Then, or
-// when it fails, there is an event Acknowledged or Undelivered with the
-// returned number, unless Recall was called. It returns known = false if no
+// when it fails, there is an event Acknowledged, NotTaken or Undelivered with
+// the returned number, unless Recall was called. It returns known = false if no
 // live member has that name, and queued = false if the queue is full. The
 // payload must not change until the end.
 func (m *Machine) SendReliable(now time.Duration, name string, payload []byte) (seq uint32, known, queued bool) {
@@ -69,35 +70,49 @@ func (m *Machine) SendReliable(now time.Duration, name string, payload []byte) (
 		payload: payload, endAt: m.now + SendTimeout,
 	}
 	m.transmit(&p)
+	m.reliable.bySeq[p.seq] = len(m.reliable.pending)
 	m.reliable.pending = append(m.reliable.pending, p)
-	m.reliable.updateDue()
+	m.reliable.expect(p.retryAt)
 	return p.seq, true, true
 }
 
 // makeReliable creates the queue if there is none.
 func (m *Machine) makeReliable() {
 	if m.reliable == nil {
-		m.reliable = &reliableQueue{due: noDeadline}
+		m.reliable = &reliableQueue{due: noDeadline, bySeq: make(map[uint32]int)}
 	}
 }
 
 // Recall ends a SendReliable without an event. The payload may have arrived.
 func (m *Machine) Recall(now time.Duration, seq uint32) {
 	m.begin(now)
-	if m.reliable != nil {
-		m.reliable.pending = slices.DeleteFunc(m.reliable.pending, func(p reliableSend) bool { return p.seq == seq })
-		m.reliable.updateDue()
+	if p := m.reliable.find(seq); p != nil {
+		m.reliable.remove(p)
 	}
 }
 
+// transmit sends a payload over a stream, because it may be long. Every second
+// time it goes in a packet if it fits: the network may block streams.
 func (m *Machine) transmit(p *reliableSend) {
-	p.retryAt = m.now + m.ProbeTimeout
-	if m.cfg.Streams { // the payload may be long
+	inPacket := p.tries%2 == 1
+	if m.table.rows[p.ref].flags.has(streamsBlocked) {
+		inPacket = !inPacket
+	}
+	msg := m.newStream(m.table.addr(p.ref), protocol.User)
+	msg.Seq, msg.Target, *protocol.TargetEpoch(msg), msg.Payload = p.seq, p.name, p.epoch, p.payload
+	short := m.freeBytes(msg) >= 0
+	if inPacket && short {
+		m.out.packets[len(m.out.packets)-1].Stream = false
+	}
+	switch {
+	case !m.cfg.Streams:
+		p.retryAt = m.now + m.ProbeTimeout
+	case short:
+		p.retryAt = m.now + 2*m.ProbeTimeout<<min(p.tries, 2)
+	default: // it may take long
 		p.retryAt = m.now + 2*m.ProbeTimeout<<min(p.tries, 5)
 	}
 	p.tries++
-	msg := m.newStream(m.table.addr(p.ref), protocol.User)
-	msg.Seq, msg.Target, *protocol.TargetEpoch(msg), msg.Payload = p.seq, p.name, p.epoch, p.payload
 }
 
 // retransmit sends payloads again that were not acknowledged in time.
@@ -105,36 +120,52 @@ func (m *Machine) retransmit() {
 	if m.reliable == nil || m.now < m.reliable.deadline() {
 		return
 	}
-	for i := len(m.reliable.pending) - 1; i >= 0; i-- {
+	due := noDeadline
+	for i := len(m.reliable.pending) - 1; i >= 0; i-- { // the last one takes the place of one that ends
 		p := &m.reliable.pending[i]
 		switch {
 		case m.now >= p.endAt || !m.table.is(p.ref, p.name, p.epoch) || !m.table.peer(p.ref):
-			m.endReliable(i, Undelivered)
+			m.endReliable(p, Undelivered)
+			continue
 		case m.now >= p.retryAt:
 			m.transmit(p)
 		}
+		due = min(due, p.retryAt, p.endAt)
 	}
-	m.reliable.updateDue()
+	// Thousands may be due one after the other. Those of a short time are looked at
+	// together.
+	m.reliable.due = max(due, m.now+m.ProbeTimeout/retransmitShare)
+	if due == noDeadline {
+		m.reliable.due = noDeadline
+	}
 }
 
-func (m *Machine) endReliable(i int, kind EventKind) {
-	p := m.reliable.pending[i]
-	m.reliable.pending = slices.Delete(m.reliable.pending, i, i+1)
-	m.reliable.updateDue()
+// retransmitShare is the part of the probe timeout by which a payload may be sent
+// again too late.
+const retransmitShare = 32
+
+func (m *Machine) endReliable(p *reliableSend, kind EventKind) {
 	m.event(Event{Kind: kind, Seq: p.seq, By: p.name})
+	m.reliable.remove(p)
+}
+
+// forsakeAfter is the number of protocol periods after which the messages to a member
+// that is gone end. A healthy one refutes its failure before.
+const forsakeAfter = 5
+
+// forsake ends the messages to a member that is gone, unless it returns soon.
+func (m *Machine) forsake() {
+	if m.reliable != nil && len(m.reliable.pending) > 0 {
+		m.reliable.expect(m.now + forsakeAfter*m.ProbeInterval)
+	}
 }
 
 // retrySoon retries a payload whose stream has failed.
 func (m *Machine) retrySoon(seq uint32) {
-	if m.reliable == nil || seq == 0 {
-		return
+	if p := m.reliable.find(seq); p != nil {
+		p.retryAt = min(p.retryAt, m.now+m.ProbeTimeout)
+		m.reliable.expect(p.retryAt)
 	}
-	for i := range m.reliable.pending {
-		if p := &m.reliable.pending[i]; p.seq == seq {
-			p.retryAt = min(p.retryAt, m.now+m.ProbeTimeout)
-		}
-	}
-	m.reliable.updateDue()
 }
 
 // acknowledge sends a receipt and reports whether the payload is new. If the
@@ -150,9 +181,14 @@ func (m *Machine) acknowledge(from Path, msg *wire.Message, sender wire.Ref) boo
 		}
 		m.reliable.remember(id)
 	}
-	receipt := m.newResponse(from, protocol.Receipt)
-	receipt.Seq, receipt.Target = msg.Seq, id.name
+	m.newReceipt(from, msg, sender)
 	return !again
+}
+
+func (m *Machine) newReceipt(from Path, msg *wire.Message, sender wire.Ref) *wire.Message {
+	receipt := m.newResponse(from, protocol.Receipt)
+	receipt.Seq, receipt.Target = msg.Seq, m.table.name(sender)
+	return receipt
 }
 
 func (q *reliableQueue) remember(id receivedID) {
@@ -169,28 +205,45 @@ func (q *reliableQueue) remember(id receivedID) {
 	q.seen[id] = struct{}{}
 }
 
-// receiveReceipt ends the transmission of an acknowledged payload.
+// receiveReceipt ends the transmission of a payload that has arrived.
 func (m *Machine) receiveReceipt(msg *wire.Message) {
-	if m.reliable != nil {
-		for i := range m.reliable.pending {
-			p := &m.reliable.pending[i]
-			if p.seq == msg.Seq && p.name == msg.Sender.Name && p.epoch == msg.Sender.Epoch {
-				m.endReliable(i, Acknowledged)
-				return
-			}
-		}
+	p := m.reliable.find(msg.Seq)
+	switch {
+	case p == nil || p.name != msg.Sender.Name || p.epoch != msg.Sender.Epoch:
+		m.stats.MessagesLate++
+	case *protocol.ReceiptStatus(msg) == protocol.NotTaken:
+		m.endReliable(p, NotTaken)
+	default:
+		m.endReliable(p, Acknowledged)
 	}
-	m.stats.MessagesLate++
 }
 
-// updateDue updates the deadline. Deadline is called too often to search the
-// queue each time.
-func (q *reliableQueue) updateDue() {
-	q.due = noDeadline
-	for i := range q.pending {
-		q.due = min(q.due, q.pending[i].retryAt, q.pending[i].endAt)
+// find returns the payload with that number, or nil. It is valid until the next
+// change of the queue.
+func (q *reliableQueue) find(seq uint32) *reliableSend {
+	if q != nil {
+		if i, ok := q.bySeq[seq]; ok {
+			return &q.pending[i]
+		}
+	}
+	return nil
+}
+
+func (q *reliableQueue) remove(p *reliableSend) {
+	i, last := q.bySeq[p.seq], len(q.pending)-1
+	delete(q.bySeq, p.seq)
+	if i < last {
+		q.pending[i] = q.pending[last]
+		q.bySeq[q.pending[i].seq] = i
+	}
+	q.pending[last] = reliableSend{} // frees the payload
+	if q.pending = q.pending[:last]; last == 0 {
+		q.due = noDeadline
 	}
 }
+
+// expect notes that something is due at a time.
+func (q *reliableQueue) expect(at time.Duration) { q.due = min(q.due, at) }
 
 func (q *reliableQueue) deadline() time.Duration {
 	if q == nil {

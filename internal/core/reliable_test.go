@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/effort"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/wire"
 )
@@ -122,12 +123,11 @@ func TestLettersAreGivenUp(t *testing.T) {
 		t.Error("not over a stream")
 	}
 	b.gossip("c", claim("b", 1, wire.Left, ""))
-	b.until(b.m.Deadline())
 	undelivered := func(limit time.Duration) (at time.Duration) {
 		for start := b.now; b.now < start+limit && at == 0; b.gossip("c") {
 			b.tickByTick(b.now+100*time.Millisecond, func() {
 				if b.count(core.Undelivered) == 1 {
-					at = b.now - start
+					at = max(b.now-start, 1)
 				}
 				for _, p := range of(protocol.Ping, b.packets) {
 					if p.Msg.Target == "c" {
@@ -158,14 +158,15 @@ func TestLettersAreGivenUp(t *testing.T) {
 }
 
 func TestLettersAreBounded(t *testing.T) {
+	effort.Long(t)
 	b := newBench(t)
 	b.meet("b")
 	queued := true
 	n := 0
-	for ; queued && n < 5000; n++ {
+	for ; queued && n < 20000; n++ {
 		_, _, queued = b.m.SendReliable(b.now, "b", nil)
 	}
-	if n != 1025 {
+	if n != 1<<14+1 {
 		t.Errorf("%d wait", n)
 	}
 	// The IDs of received payloads are limited too: the oldest would be

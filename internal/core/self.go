@@ -13,6 +13,7 @@ import (
 func (m *Machine) applyClaimAboutSelf(u *wire.Update) {
 	m.in.aboutUs = true
 	self := m.Local()
+	m.noteVerdict(u)
 	if self.State == wire.Left || !wire.Supersedes(&u.Member, &self) {
 		m.stats.ClaimsStale++
 		// The sender has missed the refutation, and gossip may no
@@ -22,6 +23,7 @@ func (m *Machine) applyClaimAboutSelf(u *wire.Update) {
 		}
 		return
 	}
+	m.in.accused = u.State == wire.Suspect || u.State == wire.Failed
 	elsewhere := protocol.Live(u.State) && u.Addr != self.Addr
 	switch {
 	case elsewhere && (u.Epoch > self.Epoch || u.State == wire.Alive):
@@ -34,9 +36,41 @@ func (m *Machine) applyClaimAboutSelf(u *wire.Update) {
 		// before the clock was set back, or it is forged.
 		m.startEpoch(u.Epoch + 1)
 		m.refute(self)
+	case m.reach.unreached:
+		m.withholdRefutation(u)
 	case m.delaysRefutation(u):
 	default:
 		m.refuteAbove(u.Incarnation, self)
+	}
+}
+
+// verdict is the last one about this node that its user was told of.
+type verdict struct {
+	epoch       uint64
+	incarnation uint32
+}
+
+// noteVerdict reports that others declared this node failed, once for each
+// incarnation. The verdict is news also if it comes after a refutation: often
+// the node hears of the suspicion first, and refutes that.
+func (m *Machine) noteVerdict(u *wire.Update) {
+	told := &m.verdict
+	if u.State != wire.Failed || m.self().state == wire.Left || u.Epoch != m.epoch() ||
+		u.Epoch == told.epoch && u.Incarnation <= told.incarnation {
+		return
+	}
+	*told = verdict{u.Epoch, u.Incarnation}
+	m.event(Event{Kind: DeclaredFailed, By: m.keepName(u.From)})
+}
+
+// tellVerdict tells a member that it was declared failed in an incarnation. If it
+// was paused only briefly, it refutes the suspicion first. Then no member holds
+// it for failed any more, and it would not hear that it was.
+func (m *Machine) tellVerdict(ref wire.Ref, incarnation uint32) {
+	u := wire.Update{Member: m.table.member(ref), From: m.cfg.Name}
+	u.State, u.Incarnation = wire.Failed, incarnation
+	if !m.addUpdate(m.newPacketFor(ref, protocol.Gossip), u) {
+		m.out.retract()
 	}
 }
 
@@ -57,7 +91,9 @@ func (m *Machine) refute(before wire.Member) {
 	m.stats.Refutations++
 	m.health.degrade()
 	m.event(Event{Kind: LocalChanged, Before: before, After: m.Local(), Reason: protocol.Refuted})
-	m.disseminate(m.claim(wire.Self))
+	u := m.claim(wire.Self)
+	u.From = m.reach.witness
+	m.disseminate(u)
 }
 
 // startEpoch starts another epoch without a restart, because an update about
@@ -105,7 +141,7 @@ func (m *Machine) receiveFromNamesake(from Path, msg *wire.Message) {
 	case protocol.Sync:
 		m.newResponse(from, protocol.SyncReply).Seq = msg.Seq
 	case protocol.SyncReply:
-		m.failJoin(msg.Seq)
+		m.failJoin(from, msg.Seq, m.cfg.Name)
 	}
 	addr := from.Addr
 	if from.Stream { // addr is only valid for the response
@@ -130,6 +166,24 @@ func (m *Machine) SetMeta(now time.Duration, meta string) {
 func (m *Machine) SetToken(now time.Duration, token string) {
 	m.begin(now)
 	m.changeIdentity(func(identity *Identity) { identity.Token = token })
+}
+
+// SetAddr changes and announces the local address. This node has failed at the
+// old one, perhaps, but not at the new one.
+func (m *Machine) SetAddr(now time.Duration, addr string) {
+	m.begin(now)
+	if m.self().identity.Addr == addr {
+		return
+	}
+	m.changeIdentity(func(identity *Identity) { identity.Addr = addr })
+	m.stopCheck()
+	if m.probation.unreached {
+		m.probation.unreached, m.probation.declared = false, false
+		m.refuteVerdict()
+	}
+	if m.table.peers() > 0 && m.self().state == wire.Alive {
+		m.startCheck("", checkTries)
+	}
 }
 
 // changeIdentity changes the local identity and increases the incarnation.

@@ -34,10 +34,13 @@ type suspicion struct {
 	grace      time.Duration // extra time if this node only heard of the suspicion
 	needed     int           // number of confirmations that shorten the timeout to least
 	accusers   []string
-	relayAsked bool // the last call used a relay
-	unproven   int  // number of extensions because there was no second accuser
-	paused     int  // number of extensions because this process was paused
-	departed   bool // another member said that it has left
+	relayAsked bool   // the last call used a relay
+	callSeq    uint32 // the number of the last call over a stream, or 0
+	crowded    bool   // there was no place for that stream; see Machine.Crowded
+	unproven   int    // number of extensions because there was no second accuser
+	paused     int    // number of extensions because this process was paused, or had no place for a stream
+	departed   bool   // another member said that it has left
+	admitted   bool   // the suspect confirms it; see admitSuspicion
 	heapIndex  int
 }
 
@@ -59,7 +62,7 @@ func (s *suspicion) named() int {
 // proven reports whether there are two accusers, or one if there is no other
 // member.
 func (s *suspicion) proven(live int) bool {
-	return s.needed == 0 || live <= 2 || s.named() >= 2
+	return s.admitted || s.needed == 0 || live <= 2 || s.named() >= 2
 }
 
 func (s *suspicion) confirm(name string) {
@@ -84,17 +87,41 @@ func (m *Machine) startSuspicion(ref wire.Ref, accuser string) {
 	}
 	s := m.suspicions.add(ref)
 	s.began, s.calledAt, s.relayAsked, s.unproven, s.paused, s.departed = m.now, 0, false, 0, 0, false
-	s.least = m.suspicionTimeout()
-	s.most = s.least * time.Duration(max(m.SuspicionMaxMult, 1))
-	// Neither the suspect nor the first accuser can confirm. With fewer
-	// than K other members, K confirmations would never come.
-	s.needed = max(min(m.Confirmations, maxConfirmations, m.table.live-2), 0)
-	s.accusers = append(s.accusers[:0], accuser)
+	s.callSeq, s.crowded = 0, false
+	m.setLimits(s)
+	s.accusers, s.admitted = append(s.accusers[:0], accuser), accuser == m.table.name(ref)
 	s.grace = m.hearsayGrace(accuser)
 	s.deadline = s.began + s.timeout() + s.grace
 	m.schedule(s)
 	if accuser != m.cfg.Name && m.relayTimedOut(m.table.name(ref)) {
 		m.confirm(ref, m.cfg.Name)
+	}
+}
+
+// setLimits sets the limits of a suspicion to those of the present timing.
+func (m *Machine) setLimits(s *suspicion) {
+	s.least = m.suspicionTimeout()
+	s.most = s.least * time.Duration(max(m.SuspicionMaxMult, 1))
+	// Neither the suspect nor the first accuser can confirm. With fewer
+	// than K other members, K confirmations would never come.
+	s.needed = max(min(m.Confirmations, maxConfirmations, m.table.live-2), 0)
+}
+
+// SetFailureTiming changes the timing between two inputs. A pending suspicion
+// gets the new limits if they are longer, and another last call before its new
+// end. Otherwise it keeps its own, so that no member fails early because of the
+// change.
+func (m *Machine) SetFailureTiming(t FailureTiming) {
+	m.FailureTiming = t
+	for _, s := range slices.Clone(m.suspicions.heap) { // schedule changes the order
+		if m.suspicionTimeout() <= s.least {
+			continue
+		}
+		m.setLimits(s)
+		if end := s.began + s.timeout() + s.grace; end > s.deadline {
+			s.deadline, s.calledAt = end, 0
+			m.schedule(s)
+		}
 	}
 }
 
@@ -128,6 +155,10 @@ func (m *Machine) stopSuspicion(ref wire.Ref) {
 // The first K are gossiped with the accuser's name (Lifeguard IV-B).
 func (m *Machine) confirm(ref wire.Ref, accuser string) {
 	s := m.suspicions.of(ref)
+	if s != nil && accuser == m.table.name(ref) {
+		s.admitted = true
+		return
+	}
 	if s == nil || !s.wants(accuser) {
 		m.stats.ClaimsStale++
 		return
@@ -156,16 +187,38 @@ func (m *Machine) expireSuspicions() {
 		case m.reception.last <= s.calledAt:
 			m.reception.blocked = m.reception.blocked || s.relayAsked // without a request, there was no response to miss
 			m.postpone(s)
-		case s.calledAt < m.reception.resumed && s.paused < maxPaused:
+		case (s.calledAt < m.reception.resumed || s.crowded || m.connecting(s.ref)) && s.paused < maxPaused:
 			s.paused++
 			m.postpone(s)
+		case m.table.peers() == 1 && m.reception.from == s.ref && !s.admitted:
+			m.postpone(s) // it does not hear this node, but it lives
 		case !s.proven(m.table.live):
 			s.unproven++
+			m.seekAccuser(s)
 			m.postpone(s)
 		default:
 			m.markFailed(s)
 		}
 	}
+}
+
+// seekAccuser helps two members to agree that each hold a suspicion of their
+// own, or one that the other raised. Gossip ends after a number of packets, and
+// if many members failed, all of them may have gone to those.
+func (m *Machine) seekAccuser(s *suspicion) {
+	if slices.Contains(s.accusers, m.cfg.Name) {
+		m.disseminate(wire.Update{Member: m.table.member(s.ref), From: m.cfg.Name})
+		return
+	}
+	if s.unproven <= maxUnproven || m.fewWitnesses() { // later, the probe of the period has to do
+		m.check(s.ref)
+	}
+}
+
+// fewWitnesses reports whether so few members can be a second accuser that this
+// node need not save on its requests to them.
+func (m *Machine) fewWitnesses() bool {
+	return len(m.suspicions.heap) > 1 && m.table.peers()-len(m.suspicions.heap) <= 3
 }
 
 func (m *Machine) postpone(s *suspicion) {
@@ -181,22 +234,31 @@ func (m *Machine) postpone(s *suspicion) {
 func (m *Machine) lastCall(s *suspicion) {
 	s.relayAsked = s.calledAt != 0 || s.grace == 0
 	wait := m.ProbeTimeout << min(s.unproven, maxUnproven)
+	if m.fewWitnesses() {
+		wait = m.ProbeTimeout << min(s.unproven, 1)
+	}
 	if m.reception.blocked { // this may last, and should not flood the network
 		wait = m.health.scale(wait)
 	}
-	s.calledAt = m.now
+	s.calledAt, s.callSeq, s.crowded = m.now, 0, false
 	s.deadline = max(s.deadline, m.now+wait)
 	m.schedule(s)
 	m.notifySuspect(s.ref)
-	switch {
-	case m.table.peers() == 1:
-		m.pingSelf()
-	case s.relayAsked:
-		for _, ref := range m.pick(1, wire.ForRelay, s.ref) {
-			msg := m.newPacket(m.table.addr(ref), protocol.PingReq)
-			msg.Seq, msg.Target = m.nextSeq(), m.table.name(s.ref)
-			m.piggyback(msg)
+	if !s.relayAsked {
+		return
+	}
+	if m.triesStreams() {
+		s.callSeq = m.nextSeq()
+		m.pingStream(s.ref, s.callSeq)
+	}
+	for _, ref := range m.pickRelays(1, s.ref) {
+		if m.blocksPackets(ref) {
+			m.addUpdate(m.pingStream(ref, m.nextSeq()), m.claim(s.ref))
+			continue
 		}
+		msg := m.newPacketFor(ref, protocol.PingReq)
+		msg.Seq, msg.Target = m.nextSeq(), m.table.name(s.ref)
+		m.piggyback(msg)
 	}
 }
 
@@ -210,19 +272,10 @@ const maxPaused = 8
 // accuser.
 const maxUnproven = 4
 
-// pingSelf sends a ping to this node itself. It shows that packets arrive if
-// there is no other member to show it. Otherwise the second of two members
-// could never be declared failed.
-func (m *Machine) pingSelf() {
-	echo := m.newPacket(m.self().identity.Addr, protocol.Ping)
-	m.reception.selfPing = m.nextSeq()
-	echo.Seq, echo.Target = m.reception.selfPing, m.cfg.Name
-}
-
 // notifySuspect sends the suspicion directly to the suspect, so that it can
 // refute within a round trip. Gossip may reach it last.
 func (m *Machine) notifySuspect(ref wire.Ref) {
-	if !m.addUpdate(m.newPacket(m.table.addr(ref), protocol.Gossip), m.claim(ref)) {
+	if !m.addUpdate(m.newPacketFor(ref, protocol.Gossip), m.claim(ref)) {
 		m.out.retract()
 	}
 }
@@ -241,7 +294,8 @@ func (m *Machine) markFailed(s *suspicion) {
 
 // suspicionTimeout returns the minimum duration of a suspicion.
 func (m *Machine) suspicionTimeout() time.Duration {
-	return time.Duration(m.SuspicionMult) * m.refutationTime()
+	least := m.LeastSuspicion * time.Duration(max(log2(uint64(max(m.table.live, 1))), log2(10))) / time.Duration(log2(10))
+	return max(time.Duration(m.SuspicionMult)*m.refutationTime(), least)
 }
 
 // refutationTime returns the time that a refutation takes under bad conditions:

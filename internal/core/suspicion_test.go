@@ -56,6 +56,17 @@ func TestRefutationTime(t *testing.T) {
 	}
 }
 
+// Memberlist's 4·max(1, log10 n) protocol periods.
+func TestLeastSuspicion(t *testing.T) {
+	for n, want := range map[int]time.Duration{1: 4 * time.Second, 10: 4 * time.Second, 100: 8 * time.Second, 1000: 12 * time.Second} {
+		m := Machine{Params: LAN()}
+		m.LeastSuspicion, m.table.live = 4*time.Second, n
+		if got := m.suspicionTimeout(); got < want || got > want+time.Millisecond {
+			t.Errorf("%d members: %v, want %v", n, got, want)
+		}
+	}
+}
+
 // Compares the heap with a sorted list after random additions, changes and
 // removals.
 func TestSuspicionsComeDueInOrder(t *testing.T) {

@@ -15,6 +15,8 @@ import (
 // its response.
 
 // startSync periodically compares the member list with that of another member.
+// It begins over a stream, which shows whether streams reach that member.
+//
 // This finds the updates that gossip has missed. For failed and departed
 // members, which are in no digest, it is the only way.
 func (m *Machine) startSync() {
@@ -23,15 +25,15 @@ func (m *Machine) startSync() {
 	}
 	m.next.sync = m.now + m.syncInterval()
 	for _, ref := range m.pick(1, wire.ForSync, wire.Self) {
-		m.startComparison(ref)
+		m.startComparison(ref, true)
 	}
 }
 
 // syncWith exchanges the whole list with a member. No event reports the end.
-func (m *Machine) syncWith(addr string) {
-	j := join{seq: m.nextSeq(), addr: addr, periodic: true}
+func (m *Machine) syncWith(addr string, r route) {
+	j := join{seq: m.nextSeq(), addr: addr, periodic: true, packets: !m.cfg.Streams || r == overPackets}
 	switch {
-	case m.cfg.Streams: // there is one response, which needs no state
+	case !j.packets: // there is one response, which needs no state
 		m.sendSync(&j)
 	case len(m.joins.pending) >= maxJoins:
 		m.stats.JoinsShed++
@@ -65,22 +67,22 @@ func (m *Machine) receiveSync(from Path, msg *wire.Message) {
 	*protocol.NextRow(reply) = m.addPage(reply, *protocol.FirstRow(msg))
 }
 
-func (m *Machine) receiveSyncReply(msg *wire.Message) {
+func (m *Machine) receiveSyncReply(from Path, msg *wire.Message) {
 	if m.receiveRows(msg) {
 		return
 	}
-	i := m.joins.find(msg.Seq)
+	i := m.joins.find(msg.Seq, from.Stream)
 	if i < 0 {
 		return // a duplicate, or the response to syncWith over a stream
 	}
 	j := &m.joins.pending[i]
 	if *protocol.NextRow(msg) == protocol.Later {
 		m.stats.Deferred++
-		j.retryAt = m.now + m.ProbeInterval + m.jitter(m.ProbeInterval)
+		j.deferred, j.retryAt = true, m.now+m.ProbeInterval+m.jitter(m.ProbeInterval)
 		return
 	}
-	if !m.cfg.Streams && j.turn(*protocol.NextRow(msg)) {
-		j.seq, j.endAt = m.nextSeq(), m.now+m.joinTime(j)
+	if !from.Stream && j.turn(*protocol.NextRow(msg)) {
+		j.seq, j.endAt, j.tries = m.nextSeq(), m.now+m.joinTime(j), 0
 		m.sendSync(j)
 		return
 	}
@@ -91,7 +93,9 @@ func (m *Machine) addTable(msg *wire.Message) {
 	msg.Updates = slices.Grow(msg.Updates, m.table.size())
 	msg.Updates = append(msg.Updates, m.claim(wire.Self))
 	for ref := range m.table.refs() {
-		msg.Updates = append(msg.Updates, m.claim(ref))
+		if !m.unsettled(ref) {
+			msg.Updates = append(msg.Updates, m.claim(ref))
+		}
 	}
 }
 
@@ -101,7 +105,7 @@ func (m *Machine) addPage(msg *wire.Message, cursor uint32) uint32 {
 	room := m.freeBytes(msg)
 	for i := uint64(cursor); i < uint64(len(m.table.rows)); i++ {
 		ref := wire.Ref(i)
-		if !m.table.known(ref) {
+		if !m.table.known(ref) || m.unsettled(ref) {
 			continue
 		}
 		u := m.claim(ref)

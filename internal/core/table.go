@@ -2,34 +2,63 @@ package core
 
 import (
 	"iter"
+	"slices"
 	"time"
 
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/wire"
 )
 
-// row is the state of one member. A simulation has up to 10^8 of them, so
-// rarely used data is elsewhere: the suspicion in Machine.suspicions, and the
-// name, address and metadata in a shared Identity.
+// row is the state of one member in 24 bytes. A simulation has up to 4*10^8 of
+// them, so rarely used data is elsewhere: the suspicion in Machine.suspicions, the
+// time of the last change in table.changed, and the name, address and metadata in a
+// shared Identity.
 type row struct {
 	identity    *Identity // nil if the row is free
-	changed     time.Duration
 	incarnation uint32
 	roundTrip   uint32 // in µs, 0 if unknown
 	deviation   uint32
 	state       wire.State
+	refuses     bool // its port refused the last stream, and no packet came since
+	flags       flags
+	private     wire.State // for the users of this node alone, 0 if it is the same; see solitude
+}
+
+// flags are the properties that few members have.
+type flags uint8
+
+const (
+	// streamsBlocked: the member does not respond over streams.
+	streamsBlocked flags = 1 << iota
+	// packetsBlocked: the member responds over streams, and not to packets.
+	packetsBlocked
+	// returned: it was declared failed before, and its process had lived on.
+	returned
+	// declared: this node itself has declared it failed.
+	declared
+)
+
+func (f flags) has(flag flags) bool { return f&flag != 0 }
+
+func (f *flags) set(flag flags, on bool) {
+	if *f &^= flag; on {
+		*f |= flag
+	}
 }
 
 // table holds the rows by Ref. The row wire.Self is the local member, which
 // counts as live until it leaves. Only Machine.setState and Machine.forget
 // change it.
 type table struct {
-	rows   []row
-	free   []wire.Ref
-	names  index
-	live   int
-	dead   int
-	digest uint64 // sum over the live members except the local one
+	rows  []row
+	free  []wire.Ref
+	names index
+	// changed has the time of the last change of the members that have failed or
+	// left, and of those that have returned since. For others it is not needed.
+	changed map[wire.Ref]time.Duration
+	live    int
+	dead    int
+	digest  uint64 // sum over the live members except the local one
 }
 
 // find returns the Ref of the member with that name.
@@ -96,7 +125,27 @@ func (t *table) add(identity *Identity) wire.Ref {
 	return ref
 }
 
+// reserve makes space for a list of n members in an empty table. Otherwise the
+// table would grow in steps, and keep up to a quarter more memory than it needs.
+func (t *table) reserve(n int) {
+	t.rows = slices.Grow(t.rows, n)
+	t.names.reserve(n, t.rows)
+}
+
+// noteChange records the time of a change of a member, if it is needed.
+func (t *table) noteChange(ref wire.Ref, at time.Duration) {
+	if r := &t.rows[ref]; protocol.Live(r.state) && !r.flags.has(returned) {
+		delete(t.changed, ref)
+		return
+	}
+	if t.changed == nil {
+		t.changed = make(map[wire.Ref]time.Duration)
+	}
+	t.changed[ref] = at
+}
+
 func (t *table) remove(ref wire.Ref) {
+	delete(t.changed, ref)
 	t.names.remove(ref, t.rows)
 	t.count(t.rows[ref].state, -1)
 	t.rows[ref] = row{}
@@ -127,7 +176,7 @@ func (t *table) oldestDead() (wire.Ref, bool) {
 		if ref == wire.Self || !t.known(ref) || protocol.Live(t.rows[i].state) {
 			continue
 		}
-		if !found || t.rows[i].changed < t.rows[oldest].changed {
+		if !found || t.changed[ref] < t.changed[oldest] {
 			oldest, found = ref, true
 		}
 	}

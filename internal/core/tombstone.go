@@ -14,8 +14,7 @@ func (m *Machine) sweep() {
 		return
 	}
 	for ref := range m.table.refs() {
-		r := &m.table.rows[ref]
-		if !protocol.Live(r.state) && m.now-r.changed >= m.ForgetAfter {
+		if !protocol.Live(m.table.rows[ref].state) && m.now-m.table.changed[ref] >= m.ForgetAfter {
 			m.forget(ref)
 		}
 	}
@@ -29,6 +28,7 @@ func (m *Machine) sweep() {
 func (m *Machine) forget(ref wire.Ref) {
 	before := m.table.member(ref)
 	m.table.remove(ref)
+	delete(m.witnesses, ref)
 	m.cfg.Disseminator.Forget(before.Name)
 	m.event(Event{Kind: Changed, Before: before, Reason: protocol.Forgotten})
 }

@@ -14,6 +14,13 @@ func (m *Machine) receiveUser(from Path, msg *wire.Message) {
 		m.stats.MessagesRefused++
 		return
 	}
+	if m.cfg.NoMessages {
+		m.stats.MessagesRefused++
+		if msg.Seq != 0 {
+			*protocol.ReceiptStatus(m.newReceipt(from, msg, ref)) = protocol.NotTaken
+		}
+		return
+	}
 	if msg.Seq != 0 && !m.acknowledge(from, msg, ref) {
 		return
 	}

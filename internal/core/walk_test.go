@@ -11,6 +11,7 @@ import (
 	"github.com/swim-go/swim/codec"
 	"github.com/swim-go/swim/disseminator"
 	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/effort"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/internal/sim"
 	"github.com/swim-go/swim/selector"
@@ -26,6 +27,7 @@ var (
 // or not at all, ticks, and commands. Processes end and start again. Then the
 // network is perfect, and all that can find each other have to agree.
 func TestWalks(t *testing.T) {
+	effort.Long(t)
 	first, count := uint64(0), *walksFlag
 	if *walkFlag >= 0 {
 		first, count = uint64(*walkFlag), 1

@@ -3,6 +3,7 @@ package faults
 import (
 	"context"
 	"errors"
+	"fmt"
 	"time"
 
 	"github.com/swim-go/swim"
@@ -57,10 +58,21 @@ func (s *story) askReady(alone bool) {
 		defer cancel()
 		return p.node.Ready(ctx)
 	}
-	readyNow := func(p *process) error {
+	// Late news of the others can make a member unready for a moment, so it is
+	// asked again. Each call has to return at once.
+	readyNow := func(p *process) (err error) {
 		ctx, cancel := context.WithCancel(context.Background())
 		cancel()
-		return p.node.Ready(ctx)
+		for begin := time.Now(); time.Since(begin) < readyLimit; time.Sleep(time.Second) {
+			asked := time.Now()
+			if err = p.node.Ready(ctx); time.Since(asked) > 0 {
+				return fmt.Errorf("it took %v", time.Since(asked))
+			}
+			if err == nil || alone {
+				return err
+			}
+		}
+		return err
 	}
 	expected := succeeded
 	if alone {
@@ -74,7 +86,7 @@ func (s *story) askReady(alone bool) {
 		s.call("Ready", some, readyLimit, &s.result.Ready, ready, expected)
 	}
 	if s.well() {
-		s.call("Ready with a context that has ended", some, 0, &took, readyNow, expected)
+		s.call("Ready with a context that has ended", some, 2*readyLimit, &took, readyNow, expected)
 	}
 }
 
@@ -88,6 +100,9 @@ func (s *story) some(n int) []*process {
 // askJoin lets a new member join through one of the others.
 func (s *story) askJoin() {
 	through := s.some(1)[0].socket.Addr()
+	if s.cutOff() { // the one that restarted knows no other
+		through = s.started[0].socket.Addr()
+	}
 	p, err := s.start("late", "host-late")
 	if err != nil {
 		s.fail("%v", err)
@@ -99,7 +114,7 @@ func (s *story) askJoin() {
 	if !s.well() {
 		return
 	}
-	agreed := s.agree("after a new member joined", viewLimit)
+	agreed := s.agree("after a new member joined", s.viewLimit())
 	if s.cutOff() {
 		s.result.Agreed = agreed
 	}
@@ -111,6 +126,30 @@ func (s *story) askJoin() {
 	}, succeeded)
 }
 
+// askBroadcast lets one member broadcast, and waits until all others have the
+// payload.
+func (s *story) askBroadcast() {
+	s.call("Broadcast", s.some(1), broadcastLimit, &s.result.Broadcast, func(from *process) error {
+		if err := from.node.Broadcast(context.Background(), "faults", []byte("hello")); err != nil {
+			return err
+		}
+		for began := time.Now(); ; time.Sleep(pollInterval) {
+			var missing []string
+			for _, p := range s.live() {
+				if p != from && p.heard.Load() == 0 {
+					missing = append(missing, p.name)
+				}
+			}
+			if len(missing) == 0 {
+				return nil
+			}
+			if time.Since(began) > broadcastLimit {
+				return fmt.Errorf("these do not have it: %q", missing)
+			}
+		}
+	}, succeeded)
+}
+
 // askLeave lets one member leave, and then all others at the same time.
 func (s *story) askLeave() {
 	one := s.some(1)
@@ -118,7 +157,7 @@ func (s *story) askLeave() {
 	s.callLeave(one)
 	_ = one[0].node.Close()
 	if s.well() {
-		s.agree("after one member left", viewLimit)
+		s.agree("after one member left", s.viewLimit())
 		s.judgeLeft(one)
 	}
 	rest := s.live()

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"log/slog"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/swim-go/swim"
@@ -15,7 +16,8 @@ type process struct {
 	node   *swim.Node
 	socket *socket
 	epoch  uint64
-	left   bool // Leave returned nil
+	left   bool         // Leave returned nil
+	heard  atomic.Int64 // broadcasts
 }
 
 // start starts a process. Until end, an event that it failed is a false alarm.
@@ -27,7 +29,10 @@ func (s *story) start(name, addr string, seeds ...string) (*process, error) {
 	p := &process{name: name, socket: socket}
 	p.node, err = swim.Start(swim.Config{
 		Name: name, Transport: socket, Seeds: seeds, Logger: slog.New(slog.DiscardHandler),
-		Delegate: swim.DelegateFuncs{Event: func(e swim.Event) { s.hear(p, e) }},
+		Delegate: swim.DelegateFuncs{
+			Event:     func(e swim.Event) { s.hear(p, e) },
+			Broadcast: func(swim.Member, string, []byte) { p.heard.Add(1) },
+		},
 	})
 	if err != nil {
 		return nil, fmt.Errorf("starting %s: %w", name, err)

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim"
+	"github.com/swim-go/swim/internal/effort"
 	"github.com/swim-go/swim/swimtest"
 	"github.com/swim-go/swim/transport"
 )
@@ -32,31 +33,39 @@ func within(limit time.Duration, ok func() bool) bool {
 	return true
 }
 
-// A zone fails, or a pool of spot instances: most members die at the same time.
+// Most members die at the same time: the hosts of a zone, or the processes of a bad
+// release.
 func TestMassDeath(t *testing.T) {
-	for _, v := range []struct{ size, survivors int }{{3, 1}, {5, 1}, {10, 2}, {30, 2}, {30, 3}, {100, 5}} {
-		t.Run(fmt.Sprintf("%d of %d survive", v.survivors, v.size), func(t *testing.T) {
-			try(t, func(a *attempt) {
-				synctest.Test(t, func(t *testing.T) {
-					c := swimtest.NewCluster(t, v.size, quiet)
-					time.Sleep(20 * time.Second)
-					for i := v.survivors; i < v.size; i++ {
-						c.Kill(i)
-					}
-					if !within(time.Minute, func() bool {
-						for _, n := range c.Nodes[:v.survivors] {
-							if !sees(n, v.survivors) {
-								return false
-							}
-						}
-						return true
-					}) {
-						a.Errorf("a minute later a survivor lists %d members, %d of them alive; want %d",
-							len(c.Nodes[0].Members()), len(c.Nodes[0].Members(swim.Alive)), v.survivors)
-					}
+	effort.Long(t)
+	for how, die := range map[string]func(*swimtest.Cluster, int){"hosts": (*swimtest.Cluster).Vanish, "processes": (*swimtest.Cluster).Kill} {
+		for _, v := range []struct{ size, survivors int }{{3, 1}, {5, 1}, {10, 2}, {30, 2}, {30, 3}, {60, 4}} {
+			t.Run(fmt.Sprintf("%d of %d survive, %s die", v.survivors, v.size, how), func(t *testing.T) {
+				try(t, func(a *attempt) {
+					synctest.Test(t, func(t *testing.T) {
+						massDeath(t, a, v.size, v.survivors, die)
+					})
 				})
 			})
-		})
+		}
+	}
+}
+
+func massDeath(t *testing.T, a *attempt, size, survivors int, die func(*swimtest.Cluster, int)) {
+	c := swimtest.NewCluster(t, size, quiet)
+	time.Sleep(20 * time.Second)
+	for i := survivors; i < size; i++ {
+		die(c, i)
+	}
+	if !within(time.Minute, func() bool {
+		for _, n := range c.Nodes[:survivors] {
+			if !sees(n, survivors) {
+				return false
+			}
+		}
+		return true
+	}) {
+		a.Errorf("a minute later a survivor lists %d members, %d of them alive; want %d",
+			len(c.Nodes[0].Members()), len(c.Nodes[0].Members(swim.Alive)), survivors)
 	}
 }
 
@@ -76,6 +85,45 @@ func TestPacketsBlocked(t *testing.T) {
 				a.Errorf("a minute after its death a member is still listed")
 			}
 		})
+	})
+}
+
+// Half of the hosts vanish where only streams pass. Those to them hang, and must not
+// keep the living members from each other, however few streams a node may open.
+func TestHangingStreamsGiveWay(t *testing.T) {
+	defer repeatable(t.Name())()
+	synctest.Test(t, func(t *testing.T) {
+		const size, gone = 16, 8
+		net := transport.NewMemoryNetwork(1)
+		var mu sync.Mutex
+		var wrong []string
+		c := swimtest.NewCluster(t, size, func(i int, cfg *swim.Config) {
+			quiet(i, cfg)
+			cfg.Transport, _ = net.Listen(cfg.Name)
+			cfg.Limits.Streams = 4
+			cfg.Delegate = swim.DelegateFuncs{Event: func(e swim.Event) {
+				var about int
+				_, _ = fmt.Sscanf(e.Member.Name, "node-%d", &about)
+				if e.Kind == swim.EventFailed && i < size-gone && about < size-gone {
+					mu.Lock()
+					defer mu.Unlock()
+					wrong = append(wrong, fmt.Sprintf("%s about %s: %s", cfg.Name, e.Member.Name, e.Reason))
+				}
+			}}
+		})
+		net.SetFaults(transport.Faults{Loss: 1}) // of packets; streams work
+		time.Sleep(20 * time.Second)
+		for i := size - gone; i < size; i++ {
+			net.Isolate(fmt.Sprint("node-", i))
+		}
+		if !within(time.Minute, func() bool { return sees(c.Nodes[0], size-gone) }) {
+			t.Errorf("a minute after half of them vanished, it lists %d members", len(c.Nodes[0].Members()))
+		}
+		mu.Lock()
+		defer mu.Unlock()
+		if len(wrong) > 0 {
+			t.Errorf("living members were declared failed: %q", wrong)
+		}
 	})
 }
 

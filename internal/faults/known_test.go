@@ -10,41 +10,7 @@ import (
 
 // known are the tests that fail until the library is corrected. Delete the lines
 // of those that pass: the test fails until that is done.
-var known = []string{
-	"TestMassDeath/1_of_3_survive",
-	"TestMassDeath/1_of_5_survive",
-	"TestMassDeath/2_of_10_survive",
-	"TestMassDeath/2_of_30_survive",
-	"TestMassDeath/3_of_30_survive",
-	"TestMassDeath/5_of_100_survive",
-	"TestPacketsBlocked",
-	"TestFirstNodeRestarts",
-	"TestStaleSeeds",
-	"TestPairWithoutHairpin",
-	"TestWrongAdvertise",
-	"TestMatrix/killed/sound/10/8/1",
-	"TestMatrix/killed/udp-blocked/10/5/1",
-	"TestMatrix/killed/tcp-blocked/3/1/1",
-	"TestMatrix/killed/one-way/2/1/1",
-	"TestMatrix/host-gone/sound/3/2/1",
-	"TestMatrix/host-gone/lossy/10/9/1",
-	"TestMatrix/host-gone/udp-blocked/5/3/1",
-	"TestMatrix/host-gone/tcp-blocked/2/1/1",
-	"TestMatrix/host-gone/no-route/2/1/1",
-	"TestMatrix/stopped/udp-blocked/2/1/1",
-	"TestMatrix/stopped/tcp-blocked/10/1/1",
-	"TestMatrix/stopped/one-way/5/4/1",
-	"TestMatrix/stopped/no-route/10/8/1",
-	"TestMatrix/left/udp-blocked/3/2/1",
-	"TestMatrix/left/tcp-blocked/5/1/1",
-	"TestMatrix/left/no-route/5/1/1",
-	"TestMatrix/restarted/udp-blocked/5/1/1",
-	"TestMatrix/restarted/tcp-blocked/10/5/1",
-	"TestMatrix/restarted/no-route/3/2/1",
-	"TestMatrix/moved/udp-blocked/2/1/1",
-	"TestMatrix/moved/tcp-blocked/3/2/1",
-	"TestMatrix/killed/sound/32/30/1",
-}
+var known = []string{}
 
 // tried are the names of the tests that ran.
 var tried = make(map[string]bool)
@@ -52,7 +18,7 @@ var tried = make(map[string]bool)
 // A name in known that is not that of a test would stay there for ever.
 func TestMain(m *testing.M) {
 	code := m.Run()
-	if len(tried) > 0 && flag.Lookup("test.run").Value.String() == "" && flag.Lookup("test.skip").Value.String() == "" && *only == "" {
+	if len(tried) > 0 && !testing.Short() && flag.Lookup("test.run").Value.String() == "" && flag.Lookup("test.skip").Value.String() == "" && *only == "" {
 		for _, name := range known {
 			if !tried[name] {
 				fmt.Printf("known_test.go lists %s, and there is no such test\n", name)

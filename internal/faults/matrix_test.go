@@ -3,6 +3,8 @@ package faults
 import (
 	"flag"
 	"testing"
+
+	"github.com/swim-go/swim/internal/effort"
 )
 
 var only = flag.String("case", "", "run only this case, such as killed/sound/10/5/1; with -v it prints what all members see")
@@ -53,9 +55,16 @@ var chosen = []string{
 }
 
 // failed are further cases that once failed.
-var failed = []string{}
+var failed = []string{
+	"killed/no-route/5/1/1",
+	"left/one-way/5/1/1",
+	"left/lossy/5/1/5",
+	"restarted/one-way/2/1/1",
+	"restarted/no-route/2/1/1",
+}
 
 func TestMatrix(t *testing.T) {
+	effort.Long(t)
 	if *only != "" {
 		run(t, *only)
 		return

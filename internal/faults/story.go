@@ -17,22 +17,25 @@ import (
 // What users may rely on.
 const (
 	// viewLimit is the time until the members that run agree, for any number of
-	// members that went.
-	viewLimit = 30 * time.Second
+	// members that went, and blockedLimit is the same where paths are blocked.
+	viewLimit, blockedLimit = 30 * time.Second, time.Minute
 	// aloneLimit is the same for a single one that is left. It cannot tell silence
 	// from being cut off itself, unless the ports of the others refuse connections.
 	aloneLimit = time.Minute
 	// readyLimit and joinLimit bound Ready and Join while other members run, and
 	// leaveLimit bounds Leave always.
 	readyLimit, joinLimit, leaveLimit = 10 * time.Second, 10 * time.Second, 5 * time.Second
+	// broadcastLimit is the time until all members that run have a broadcast.
+	broadcastLimit = 10 * time.Second
 )
 
 // Result is how a [Case] went.
 type Result struct {
 	// Agreed is the time until all members that run saw exactly each other.
 	Agreed time.Duration
-	// Ready, Join and Leave are the times of the slowest calls.
-	Ready, Join, Leave time.Duration
+	// Ready, Join and Leave are the times of the slowest calls, and Broadcast is
+	// the time until all others had the payload.
+	Ready, Join, Leave, Broadcast time.Duration
 	// Problems are broken promises. A case without any has passed.
 	Problems []string
 }
@@ -94,7 +97,7 @@ func (s *story) tell() {
 	s.leave(gone)
 
 	if !s.cutOff() {
-		limit := viewLimit
+		limit := s.viewLimit()
 		if alone && !s.refuses() {
 			limit = aloneLimit
 		}
@@ -107,6 +110,9 @@ func (s *story) tell() {
 	if s.well() {
 		s.askJoin()
 	}
+	if s.well() {
+		s.askBroadcast()
+	}
 	s.askLeave()
 }
 
@@ -116,6 +122,14 @@ func (s *story) well() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return len(s.result.Problems) == 0
+}
+
+// viewLimit returns the time until the members that run agree.
+func (s *story) viewLimit() time.Duration {
+	if s.Network == Sound || s.Network == Lossy {
+		return viewLimit
+	}
+	return blockedLimit
 }
 
 // refuses reports whether the ports of the members that went refuse connections.
@@ -185,7 +199,8 @@ func (s *story) damage() {
 }
 
 // cutOff reports whether the network has cut the only two members from each
-// other. They can agree as soon as a third one has joined.
+// other. They can agree as soon as a third one has joined the first,
+// which knows the other.
 func (s *story) cutOff() bool {
 	return s.Members == 2 && s.pairs() != nil && s.How == Restarted
 }

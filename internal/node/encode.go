@@ -38,7 +38,7 @@ func (n *Node) decode(in *inbound, packet []byte, from string, limit int) error 
 	plain, err := n.cfg.Envelope.Open(in.plain[:0], packet)
 	in.bytes = len(plain)
 	if err != nil {
-		n.counters.countRejected(err)
+		n.refusals.note(sourceOf(&in.from, from), n.counters.countRejected(err))
 	} else {
 		if n.cfg.Envelope.Sealed() {
 			in.plain = plain // reuse the buffer
@@ -48,6 +48,10 @@ func (n *Node) decode(in *inbound, packet []byte, from string, limit int) error 
 		}
 		if err != nil {
 			n.counters.Malformed.Add(1)
+			n.refusals.note(sourceOf(&in.from, from), "Malformed")
+			if in.from.Stream {
+				err = fmt.Errorf("%w: %w", errCodec, err)
+			}
 		}
 	}
 	if err != nil && n.log.debugs() {

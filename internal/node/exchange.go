@@ -4,17 +4,20 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"math/rand/v2"
+	"net"
 	"slices"
+	"syscall"
+	"time"
 
 	"github.com/swim-go/swim/internal/core"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/wire"
 )
 
-// A stream carries one request and at most one response, and then is closed.
-// Each has a goroutine, so that the loop does not wait for the network.
+// A stream carries one request and at most one response, and then is closed. Only
+// messages share streams; see sendStream. Each has a goroutine, so that the loop
+// does not wait for the network.
 
 var (
 	// errUnanswered reports a request that got no response.
@@ -26,23 +29,51 @@ var (
 		"if all nodes share one certificate, set TLSConfig.Identity to a function that returns \"\"")
 )
 
+// dialError reports a stream that could not be opened.
+type dialError struct{ error }
+
+func (e dialError) Unwrap() error { return e.error }
+
+// isBlocked reports whether a firewall may have dropped a stream. If a port
+// refuses connections, no process listens there, and if this host has no file
+// descriptor left, it will have one soon.
+func isBlocked(err error) bool {
+	var undialed dialError
+	return errors.As(err, &undialed) && !refused(err) && !isShortage(err) || errors.Is(err, errUnanswered) && !errors.Is(err, errRejected)
+}
+
+// isShortage reports whether err says that this process or its host has no more file
+// descriptors, ports or memory.
+func isShortage(err error) bool {
+	return slices.ContainsFunc(shortages, func(e syscall.Errno) bool { return errors.Is(err, e) })
+}
+
+var shortages = []syscall.Errno{syscall.EMFILE, syscall.ENFILE, syscall.ENOBUFS, syscall.ENOMEM, syscall.EADDRNOTAVAIL}
+
 // dial opens a stream for a packet of the Machine. Its response goes to the
 // Machine too.
 func (n *Node) dial(p *core.Packet) {
-	select {
-	case n.dialing <- struct{}{}:
-	default:
+	leave, ok := n.tryStream(p.Msg.Kind)
+	if !ok {
 		n.counters.TooManyStreams.Add(1)
 		n.notDialed(p.Msg, errBusy)
 		return
 	}
-	to, m, caller := p.To, clone(p.Msg), n.answers[p.Msg.Seq].ctx
-	n.running.Go(func() {
-		defer func() { <-n.dialing }()
-		ctx, cancel := context.WithCancel(n.context)
-		defer cancel()
-		if caller != nil {
-			defer context.AfterFunc(caller, cancel)()
+	to, m, w := p.To, clone(p.Msg), n.answers[p.Msg.Seq]
+	ctx, cancel := context.WithCancelCause(n.context)
+	if m.Kind == protocol.Ping {
+		s, free := n.pings.add(cancel), leave
+		leave = func() {
+			if n.pings.remove(s) {
+				free()
+			}
+		}
+	}
+	n.runOnce(func() {
+		defer leave()
+		defer cancel(nil)
+		if w.ctx != nil {
+			defer context.AfterFunc(w.ctx, func() { cancel(nil) })()
 		}
 		var use func(*inbound) error
 		if isRequest(m.Kind) {
@@ -51,29 +82,57 @@ func (n *Node) dial(p *core.Packet) {
 				return err
 			}
 		}
-		if err := n.exchange(ctx, to, m, use); err != nil {
+		if err := n.exchangeWithin(ctx, w.dialTime, to, m, use); err != nil {
+			if context.Cause(ctx) == errBusy {
+				n.counters.TooManyStreams.Add(1)
+				err = errBusy
+			}
 			if n.log.debugs() {
 				n.log.debug("a request over a stream failed", "to", to, "error", err)
 			}
 			n.failed(failure{seq: m.Seq, kind: m.Kind, stream: true, err: err})
 		}
-	})
+	}, func() { n.failed(failure{seq: m.Seq, kind: m.Kind, stream: true, err: errNotReturned}) })
+}
+
+// tryStream returns a function that frees a place for a stream, or false if there
+// is none. Streams for broadcasts have few places, so that many large ones, or
+// members whose ports hang, leave some for joins.
+func (n *Node) tryStream(kind uint8) (leave func(), ok bool) {
+	var places []chan struct{}
+	if protocol.IsBroadcast(kind) {
+		places = append(places, n.fetching)
+	}
+	places = append(places, n.dialing)
+	for i, c := range places {
+		select {
+		case c <- struct{}{}:
+		default:
+			if c != n.dialing || !n.pings.replace() {
+				free(places[:i])
+				return nil, false
+			}
+		}
+	}
+	return func() { free(places) }, true
+}
+
+func free(places []chan struct{}) {
+	for _, c := range places {
+		<-c
+	}
 }
 
 // notDialed notes a stream that the loop could not open. Like all failures that
 // is an input of the Machine, and has to wait until the outputs of the last one
 // were passed on.
 func (n *Node) notDialed(m *wire.Message, err error) {
-	if m.Kind != protocol.Sync {
-		n.unsent = append(n.unsent, m.Seq)
-		return
-	}
 	f := failure{seq: m.Seq, kind: m.Kind, stream: true, err: err}
 	n.running.Go(func() { n.failed(f) })
 }
 
 // clone returns a copy of m that stays valid after the Machine's next input.
-// The Machine never changes strings and the payloads of broadcasts.
+// Strings and the payloads of broadcasts over streams never change.
 func clone(m *wire.Message) *wire.Message {
 	c := *m
 	c.Updates, c.Payload = slices.Clone(m.Updates), slices.Clone(m.Payload)
@@ -84,22 +143,41 @@ func clone(m *wire.Message) *wire.Message {
 // exchange sends a message over a new stream and calls use with the response.
 // If use is nil it does not wait for one.
 func (n *Node) exchange(ctx context.Context, to string, m *wire.Message, use func(*inbound) error) error {
+	return n.exchangeWithin(ctx, 0, to, m, use)
+}
+
+// exchangeWithin is exchange with a maximum time to open the stream, if it is
+// not 0.
+func (n *Node) exchangeWithin(ctx context.Context, dialTime time.Duration, to string, m *wire.Message, use func(*inbound) error) error {
 	ctx, cancel := context.WithTimeout(ctx, n.cfg.StreamTimeout)
 	defer cancel()
 	message, err := n.encodeFrame(ctx, m)
 	if err != nil {
 		return err
 	}
-	conn, err := n.streams.DialStream(ctx, to)
+	dialing, opened := ctx, func() {}
+	if dialTime > 0 {
+		dialing, opened = context.WithTimeout(ctx, dialTime)
+	}
+	conn, err := n.streams.DialStream(dialing, to)
+	opened()
 	if err != nil {
 		n.counters.DialErrors.Add(1)
-		return err
+		return dialError{err}
 	}
 	defer closeWith(ctx, conn)()
-	if err = n.writeFrame(conn, message); err != nil || use == nil {
+	err = n.writeFrame(conn, message)
+	// A peer that is too busy closes the stream before it has read all, but
+	// has said why.
+	if use == nil || err != nil && !isClosed(err) {
 		return err
 	}
+	defer time.AfterFunc(finishAfter, func() { finish(conn) }).Stop()
 	frame, err := n.readFrame(conn)
+	if err == nil {
+		defer frame.free()
+		err = rejectionIn(frame.first())
+	}
 	if err == nil {
 		from := core.Path{Addr: to, Stream: true, Identity: peerIdentity(conn)}
 		err = n.withMessage(ctx, frame, from, use)
@@ -107,10 +185,22 @@ func (n *Node) exchange(ctx context.Context, to string, m *wire.Message, use fun
 	switch {
 	case ctx.Err() != nil:
 		return fmt.Errorf("%w within %v", errUnanswered, n.cfg.StreamTimeout)
-	case errors.Is(err, io.EOF):
+	case isClosed(err):
 		return errRejected
 	}
 	return err
+}
+
+// finishAfter is the time without a response after which a peer is told that the
+// request is complete. A node knows that. Another program, such as a web server,
+// may wait for the rest, and closes the stream if there is none. That is sooner
+// than Limits.StreamTimeout, and shows what it is.
+const finishAfter = 2 * time.Second
+
+func finish(conn net.Conn) {
+	if c, ok := conn.(interface{ CloseWrite() error }); ok {
+		_ = c.CloseWrite()
+	}
 }
 
 // ask sends a request over a new stream and returns the response, which is for

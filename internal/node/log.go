@@ -3,6 +3,7 @@ package node
 import (
 	"context"
 	"log/slog"
+	"sync"
 )
 
 // maxLogRecords is the maximum number of log records that wait for the Logger.
@@ -11,11 +12,20 @@ const maxLogRecords = 256
 
 // asyncLogger writes to the Logger from a goroutine of its own, so that a
 // Logger that blocks, because of a full pipe or a broken disk, does not stop
-// the protocol and make the node look failed. Any goroutine may add a record.
+// the protocol and make the node look failed. The goroutine exists only while there is
+// something to write. Any goroutine may add a record.
 type asyncLogger struct {
 	logger   Logger
-	records  chan record
 	counters *Counters
+	changes  *subscription // nil until start
+	members  *directory
+
+	mu      sync.Mutex // guards all below
+	records []record
+	running bool // a goroutine writes
+	again   bool // it has to look once more
+	closing bool // the last record is due
+	closed  bool // it was written
 }
 
 type record struct {
@@ -25,7 +35,16 @@ type record struct {
 }
 
 func newAsyncLogger(logger Logger, c *Counters) *asyncLogger {
-	return &asyncLogger{logger: logger, records: make(chan record, maxLogRecords), counters: c}
+	return &asyncLogger{logger: logger, counters: c}
+}
+
+// start begins to write, and to log the changes of members.
+func (l *asyncLogger) start(d *directory) {
+	changes := d.subscribeWhile(l.infos, l.wake)
+	l.mu.Lock()
+	l.members, l.changes = d, changes
+	l.mu.Unlock()
+	l.wake()
 }
 
 // debugs and infos report whether the Logger wants such records, as far as it
@@ -58,51 +77,113 @@ func (l *asyncLogger) warn(msg string, args ...any)  { l.add(l.logger.Warn, msg,
 func (l *asyncLogger) error(msg string, args ...any) { l.add(l.logger.Error, msg, args) }
 
 func (l *asyncLogger) add(write func(string, ...any), msg string, args []any) {
-	select {
-	case l.records <- record{write, msg, args}:
-	default:
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.closed {
+		return
+	}
+	if len(l.records) == maxLogRecords {
 		l.counters.LogFull.Add(1)
+		return
+	}
+	l.records = append(l.records, record{write, msg, args})
+	l.look()
+}
+
+// wake makes sure that what waits is written.
+func (l *asyncLogger) wake() {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.look()
+}
+
+// close makes the last record follow those that wait. It does not wait for that, since
+// the Logger may be blocked.
+func (l *asyncLogger) close() {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.closing = true
+	l.look()
+}
+
+func (l *asyncLogger) look() {
+	switch {
+	case l.members == nil || l.closed:
+	case l.running:
+		l.again = true
+	default:
+		l.running = true
+		go l.run()
 	}
 }
 
-// run writes the records, and one for each change of a member, until the node
-// closes. Close does not wait for it: the Logger may be blocked.
-func (l *asyncLogger) run(d *directory, closing <-chan struct{}) {
-	sub := d.subscribeWhile(l.infos)
-	defer d.unsubscribe(sub)
-	l.flush() // the start of the node comes before its first member
-	for {
-		select {
-		case r := <-l.records:
-			r.write(r.msg, r.args...)
-		case <-sub.wake:
-			l.logChanges(d, sub)
-		case <-closing:
-			l.flush()
-			l.logger.Info("node closed")
-			return
+// run writes until nothing waits. If the Logger ends this goroutine, another one goes on.
+func (l *asyncLogger) run() {
+	ended := false
+	defer func() {
+		if !ended {
+			_ = recover()
+			l.counters.Panics.Add(1) // a record of it would meet the same Logger
+			go l.run()
 		}
+	}()
+	for more := true; more; {
+		l.writeRecords()
+		l.logChanges()
+		more = l.goOn()
+	}
+	ended = true
+}
+
+// goOn reports whether there may be more to write. If not, this goroutine ends.
+func (l *asyncLogger) goOn() bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	switch {
+	case l.again || len(l.records) > 0:
+		l.again = false
+	case l.closing && !l.closed:
+		l.closed = true
+		l.records = []record{{l.logger.Info, "node closed", nil}}
+	default:
+		l.running = false
+	}
+	return l.running
+}
+
+// writeRecords writes the records that wait, but none that are added meanwhile: if the
+// Logger is slow, changes of members must not wait for all of them.
+func (l *asyncLogger) writeRecords() {
+	for left := l.waiting(); left > 0; left-- {
+		l.mu.Lock()
+		r := l.records[0]
+		l.records[0] = record{}
+		l.records = l.records[1:]
+		l.mu.Unlock()
+		r.write(r.msg, r.args...)
 	}
 }
 
-func (l *asyncLogger) logChanges(d *directory, sub *subscription) {
+// waiting returns the number of records that wait. If there are none, it frees their memory.
+func (l *asyncLogger) waiting() int {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if len(l.records) == 0 {
+		l.records = nil
+	}
+	return len(l.records)
+}
+
+func (l *asyncLogger) logChanges() {
 	for {
-		c, ok := d.next(sub)
+		c, ok := l.members.next(l.changes)
 		if !ok {
 			return
 		}
 		for _, e := range diff(&c) {
-			if e.Kind != EventConflict { // which has a warning of its own
+			if e.Kind < EventIsolated { // the others have a warning of their own
 				l.logger.Info("member "+e.Kind.String(), "name", e.Member.Name, "addr", e.Member.Addr, "reason", e.Reason, "by", e.By)
 			}
 		}
-	}
-}
-
-// flush writes the records that wait, but none that are added meanwhile.
-func (l *asyncLogger) flush() {
-	for range len(l.records) {
-		r := <-l.records
-		r.write(r.msg, r.args...)
 	}
 }

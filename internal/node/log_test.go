@@ -3,6 +3,7 @@ package node_test
 import (
 	"bytes"
 	"cmp"
+	"context"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -11,6 +12,7 @@ import (
 	"strings"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"github.com/hashicorp/go-hclog"
 
@@ -80,4 +82,41 @@ type blocked struct{ release chan struct{} }
 func (b blocked) Write(p []byte) (int, error) {
 	<-b.release
 	return len(p), nil
+}
+
+// slow is the output of a Logger that takes a while for each line.
+type slow struct{ *lines }
+
+func (s slow) Write(p []byte) (int, error) {
+	pause(time.Millisecond)
+	return s.lines.Write(p)
+}
+
+// The changes of members are logged, also while other records come faster than the Logger
+// writes them.
+func TestChangesAreLoggedAmongManyRecords(t *testing.T) {
+	bubble(t, func(t *testing.T, n network) {
+		out := slow{new(lines)}
+		a := n.start("a", func(c *swim.Config) {
+			c.Logger = hclog.New(&hclog.LoggerOptions{Output: out, Level: hclog.Debug})
+		})
+		ctx, cancel := context.WithCancel(t.Context())
+		defer cancel()
+		evil := n.attacker(a)
+		go func() {
+			for ctx.Err() == nil {
+				_ = evil.WritePacket([]byte("noise"), "a")
+				pause(time.Millisecond / 2)
+			}
+		}()
+		n.pass(time.Second)
+		n.join(n.start("b"), "a")
+		n.pass(2 * time.Second)
+		if out.count("member joined: name=b") != 1 {
+			t.Error("a member has joined, and no record says so")
+		}
+		cancel()
+		_ = a.Close()
+		n.pass(time.Second) // until all is written
+	})
 }

@@ -1,11 +1,10 @@
 package node
 
 import (
+	"net/netip"
 	"strings"
-	"sync"
 	"time"
 
-	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/internal/ratelimit"
 )
 
@@ -17,15 +16,25 @@ type Rates struct{ Member, Source, Stream int }
 // there can be any number, has more.
 const limiterCells = 256
 
+// messagePause is the time after which a host that sends messages too fast is
+// checked again.
+const messagePause = 5 * time.Millisecond
+
 // rateLimits drop packets, streams and updates that arrive too fast. Any
 // goroutine may use them.
 type rateLimits struct {
 	members *ratelimit.Limiter // packets of each member
 	unknown *ratelimit.Limiter // packets of each other host, and of all
-	streams *ratelimit.Limiter // streams of each host, and of all
-	syncs   *ratelimit.Limiter // requests for the member list, of each host
-	news    *ratelimit.Limiter // updates for Config.Admit, of all members
-	logs    *ratelimit.Limiter // log records about packets of unknown sources
+	streams *ratelimit.Limiter // streams of each unknown host, and of all of those
+	syncs   *ratelimit.Limiter // requests for the member list, of each unknown host
+	// The same for each host with a member.
+	memberStreams, memberSyncs *ratelimit.Limiter
+	// messages of each host over streams. Faster ones are not dropped: the
+	// host has to wait.
+	messages *ratelimit.Limiter
+	news     *ratelimit.Limiter // updates for Config.Admit, of all members
+	logs     *ratelimit.Limiter // log records about packets of unknown sources
+	released time.Duration      // when release last looked
 	// byHost reports that members are recognized by their hosts, since
 	// their packets do not come from the port that they announce.
 	byHost bool
@@ -51,22 +60,57 @@ func newRateLimits(r Rates, t Transport) rateLimits {
 		unknown: ratelimit.New(ratelimit.Limits{Source: limit(r.Source, 1, 4), Total: limit(r.Source, 10, 2)}),
 		streams: limiter(limit(r.Stream, 1, 2), limit(r.Stream, 4, 2)),
 		syncs:   limiter(limit(r.Stream, 0.2, 10), none),
-		news:    limiter(none, limit(r.Source, 1, 4)),
-		logs:    limiter(none, ratelimit.Rate{PerSecond: 1, Burst: 10}),
-		byHost:  ok && c.FromAnyPort(),
+
+		memberStreams: limiter(limit(r.Stream, 4, 2), none),
+		memberSyncs:   limiter(limit(r.Stream, 1, 4), none),
+
+		messages: limiter(limit(r.Member, 1, 1), none),
+		news:     limiter(none, limit(r.Source, 1, 4)),
+		logs:     limiter(none, ratelimit.Rate{PerSecond: 1, Burst: 10}),
+		byHost:   ok && c.FromAnyPort(),
+	}
+}
+
+// limiterIdle is the time after which the memory of an unused limiter is freed.
+const limiterIdle = 10 * time.Second
+
+// release frees the memory of limiters that nothing has used of late: in a quiet cluster
+// that is all but the first. Only the goroutine that has the turn calls it.
+func (r *rateLimits) release(now time.Duration) {
+	if now-r.released < limiterIdle {
+		return
+	}
+	r.released = now
+	for _, l := range []*ratelimit.Limiter{r.unknown, r.streams, r.syncs, r.memberStreams, r.memberSyncs, r.messages} {
+		l.Release(now, limiterIdle)
 	}
 }
 
 // allowPacket reports whether a packet is within the rate of its source.
-func (r *rateLimits) allowPacket(now time.Duration, from string, member bool) bool {
-	switch {
-	case !member:
-		return r.unknown.AllowHost(now, from)
-	case r.byHost:
+func (r *rateLimits) allowPacket(now time.Duration, a account) bool {
+	if a.member {
 		// Not AllowHost: the members in one IPv6 network share its /64.
-		return r.members.Allow(now, hostOf(from))
+		return r.members.Allow(now, a.source)
 	}
-	return r.members.Allow(now, from)
+	return r.unknown.AllowHost(now, a.source)
+}
+
+// allowStream reports whether a stream is within the rate of its host. Hosts of
+// members have a larger rate, and do not compete with others: many nodes may
+// start on one host, or behind one address translator.
+func (r *rateLimits) allowStream(now time.Duration, from string, member bool) bool {
+	if member {
+		return r.memberStreams.Allow(now, hostOf(from))
+	}
+	return r.streams.AllowHost(now, from)
+}
+
+// allowSync does the same for requests for the member list.
+func (r *rateLimits) allowSync(now time.Duration, from string, member bool) bool {
+	if member {
+		return r.memberSyncs.Allow(now, hostOf(from))
+	}
+	return r.syncs.AllowHost(now, from)
 }
 
 // allowUpdates reports whether count updates of an unknown source are within
@@ -88,17 +132,9 @@ func (r *rateLimits) count(c *Counters) {
 	}
 	c.MemberRate.Store(rejected(r.members))
 	c.SourceRate.Store(rejected(r.unknown))
-	c.StreamRate.Store(rejected(r.streams))
-	c.SyncRate.Store(rejected(r.syncs))
+	c.StreamRate.Store(rejected(r.streams) + rejected(r.memberStreams))
+	c.SyncRate.Store(rejected(r.syncs) + rejected(r.memberSyncs))
 	c.AdmitRate.Store(rejected(r.news))
-}
-
-// source returns the source of the packets of a member with the given address.
-func (r *rateLimits) source(addr string) string {
-	if r.byHost {
-		return hostOf(addr)
-	}
-	return addr
 }
 
 // hostOf returns an address without its port, if it has one.
@@ -109,42 +145,14 @@ func hostOf(addr string) string {
 	return addr
 }
 
-// memberAddrs are the sources that live members send from, including this node.
-// The packet reader uses it for each packet, and must not wait while a user
-// copies the directory. Only the directory changes it. Two members can have the
-// same source, so they are counted.
-type memberAddrs struct {
-	source  func(addr string) string
-	mu      sync.RWMutex
-	sources map[string]int
-}
-
-func newMemberAddrs(source func(string) string) *memberAddrs {
-	return &memberAddrs{source: source, sources: make(map[string]int)}
-}
-
-func (a *memberAddrs) has(from string) bool {
-	from = a.source(from)
-	a.mu.RLock()
-	defer a.mu.RUnlock()
-	return a.sources[from] > 0
-}
-
-// change replaces a member. Either value is zero if there is none.
-func (a *memberAddrs) change(before, after *Member) {
-	was, is := protocol.Live(before.State), protocol.Live(after.State)
-	if was == is && before.Addr == after.Addr {
-		return
+// networkOf returns the key under which the streams of a host are compared with
+// those of others: the host, or the /64 network of an IPv6 address.
+func networkOf(addr string) string {
+	host := hostOf(addr)
+	ip, err := netip.ParseAddr(strings.Trim(host, "[]"))
+	if err != nil || ip.Unmap().Is4() {
+		return host
 	}
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	if is {
-		a.sources[a.source(after.Addr)]++
-	}
-	if was {
-		source := a.source(before.Addr)
-		if a.sources[source]--; a.sources[source] <= 0 {
-			delete(a.sources, source)
-		}
-	}
+	network, _ := ip.Prefix(64)
+	return network.String()
 }

@@ -25,12 +25,7 @@ func Reason(err error) string {
 	if len(reasons) == 0 {
 		return "no reason given"
 	}
-	text := strings.Map(func(r rune) rune {
-		if unicode.IsPrint(r) {
-			return r
-		}
-		return utf8.RuneError
-	}, strings.Join(reasons, "; "))
+	text := printable(strings.Join(reasons, "; "))
 	if len(text) <= protocol.MaxReasonBytes {
 		return text
 	}
@@ -39,4 +34,14 @@ func Reason(err error) string {
 		end--
 	}
 	return text[:end]
+}
+
+// printable replaces characters that could forge or break a line of a log.
+func printable(s string) string {
+	return strings.Map(func(r rune) rune {
+		if unicode.IsPrint(r) {
+			return r
+		}
+		return utf8.RuneError
+	}, s)
 }

@@ -14,9 +14,14 @@ import (
 	"github.com/swim-go/swim/internal/address"
 )
 
-// maxSeedAddrs is the maximum number of addresses that are contacted at once. A
-// host name can have any number of them.
-const maxSeedAddrs = 256
+const (
+	// maxSeedAddrs is the maximum number of addresses in a list of seeds. A
+	// host name can have any number of them.
+	maxSeedAddrs = 4096
+	// maxLookups is the maximum number of host names that are looked up at
+	// the same time.
+	maxLookups = 64
+)
 
 // seed is one address to contact, and the text that the user wrote for it.
 type seed struct{ text, addr string }
@@ -24,8 +29,12 @@ type seed struct{ text, addr string }
 // CheckSeed returns an error if text cannot be a seed: host, host:port, ip or
 // ip:port. Whether the host exists shows only when it is looked up.
 func CheckSeed(text string) error {
-	if strings.ContainsAny(text, ",; \t\n") {
-		return fmt.Errorf(`%q looks like several seeds; split it, for example with strings.Split(s, ",")`, text)
+	if i := strings.IndexAny(text, ",; \t\n"); i >= 0 {
+		split := fmt.Sprintf("strings.Split(s, %q)", text[i:i+1])
+		if text[i] != ',' && text[i] != ';' {
+			split = "strings.Fields(s)"
+		}
+		return fmt.Errorf("%q looks like several seeds; split it, for example with %s", text, split)
 	}
 	host, port, hasPort := text, "", false
 	if i := strings.LastIndexByte(text, ':'); i >= 0 && (strings.Count(text, ":") == 1 || text[i-1] == ']') {
@@ -41,17 +50,21 @@ func CheckSeed(text string) error {
 }
 
 // resolve returns the addresses of all seeds, without repetitions and our own.
-// All host names are looked up at the same time.
 func (n *Node) resolve(ctx context.Context, texts []string) (found []seed, problems []error) {
 	texts = slices.DeleteFunc(slices.Clone(texts), func(text string) bool { return text == "" })
 	addrs := make([][]string, len(texts))
 	errs := make([]error, len(texts))
 	var lookups sync.WaitGroup
+	places := make(chan struct{}, maxLookups)
 	for i, text := range texts {
 		if !isIPPort(n.cfg.Transport.Addr()) {
 			addrs[i] = []string{text}
 		} else if errs[i] = CheckSeed(text); errs[i] == nil {
-			lookups.Go(func() { addrs[i], errs[i] = address.Resolve(ctx, text, address.DefaultPort) })
+			places <- struct{}{}
+			lookups.Go(func() {
+				defer func() { <-places }()
+				addrs[i], errs[i] = address.Resolve(ctx, text, address.DefaultPort)
+			})
 		}
 	}
 	lookups.Wait()
@@ -59,7 +72,7 @@ func (n *Node) resolve(ctx context.Context, texts []string) (found []seed, probl
 	seen := make(map[string]bool)
 	for i, text := range texts {
 		if errs[i] != nil {
-			problems = append(problems, fmt.Errorf("seed %q: %w", text, errs[i]))
+			problems = append(problems, seedError{fmt.Errorf("seed %q: %w", text, errs[i]), nowhere})
 		}
 		for _, addr := range addrs[i] {
 			if seen[addr] || n.isOwn(addr) {
@@ -100,36 +113,73 @@ func (n *Node) isOwn(addr string) bool {
 // errNoResponseYet reports a seed that Join has stopped waiting for.
 var errNoResponseYet = errors.New("no response yet")
 
+// seedError is the error of one seed. Those with a lower rank are more likely to
+// show why a node cannot join.
+type seedError struct {
+	error
+	rank int
+}
+
+func (e seedError) Unwrap() error { return e.error }
+
+const (
+	answered = iota // a node gave the cause
+	misled          // something else than a node responded
+	silent          // nothing responded
+	down            // nothing listens there
+	nowhere         // there is no such host
+)
+
 // explainSeed adds the likeliest cause and the remedy to the error of a seed.
 func (n *Node) explainSeed(s seed, err error) error {
 	name := strconv.Quote(s.text)
 	if s.addr != s.text {
 		name += " (" + s.addr + ")"
 	}
-	bound := n.cfg.Transport.Addr()
-	var refused refusal
-	var remedy string
-	switch {
-	case errors.As(err, &refused), errors.Is(err, errIdentity):
-		return fmt.Errorf("seed %s: %w", name, err)
-	case isLoopback(bound) && isIPPort(s.addr) && !isLoopback(s.addr):
-		remedy = fmt.Sprintf("this node listens on %s, which other hosts cannot reach; set Config.Bind, for example to %q", bound, ":7946")
-	case errors.Is(err, errNoResponseYet):
-		remedy = "check that a node runs there, with the same Config.Cluster and keys, that the network passes both UDP and TCP to its port, " +
-			"and that ctx leaves enough time"
-	case errors.Is(err, errBusy):
-		remedy = "join again later, or increase Limits.Streams"
-	case errors.Is(err, errUnanswered):
-		remedy = fmt.Sprintf("a process listens there but rejects this node, whose Cluster is %q and Name %q; "+
-			"compare Config.Cluster, Sealer, keys and Codec, and look at Stats().Drops there", n.cfg.Cluster, n.directory.self)
-		if n.cfg.Machine.Identified {
-			remedy += "; the certificate of this node has to contain its Name, or if all nodes share one certificate, " +
-				"TLSConfig.Identity has to return \"\" on all of them"
-		}
-	default:
-		remedy = "check that a node runs there, and that the network passes both UDP and TCP to its port"
+	if errors.Is(err, errNotMerged) {
+		return seedError{fmt.Errorf("seed %s: %w", name, err), answered}
 	}
-	return fmt.Errorf("seed %s: %w; %s", name, err, remedy)
+	var byPeer refusal
+	if errors.As(err, &byPeer) || errors.Is(err, errIdentity) {
+		return seedError{fmt.Errorf("seed %s: %w", name, err), answered}
+	}
+	if c := findCause(err); c != nil {
+		return seedError{fmt.Errorf("seed %s: %s", name, c.explain(n)), answered}
+	}
+	remedy, rank := n.remedy(s, err)
+	return seedError{fmt.Errorf("seed %s: %w; %s", name, err, remedy), rank}
+}
+
+// remedy returns what to do about the error of a seed without a known cause.
+func (n *Node) remedy(s seed, err error) (text string, rank int) {
+	bound := n.cfg.Transport.Addr()
+	switch {
+	case isLoopback(bound) && isIPPort(s.addr) && !isLoopback(s.addr):
+		return fmt.Sprintf("this node listens on %s, which other hosts cannot reach; set Config.Bind, for example to %q", bound, ":7946"), misled
+	case errors.Is(err, errNoResponseYet):
+		return "check that a node runs there, that the network passes UDP and TCP to its port, and that ctx leaves enough time", silent
+	case errors.Is(err, errBusy):
+		return "join again later, or increase Limits.Streams", silent
+	case errors.Is(err, errFrameSize):
+		return "another program listens there, such as a web server, or a node with another Transport, such as TLS; " +
+			"use the address and port of a node, and the same Transport on all", misled
+	case strings.Contains(err.Error(), "tls: ") || strings.Contains(err.Error(), "x509: "):
+		return "use a TLS Transport on both nodes, with certificates that the other one can verify", misled
+	case errors.Is(err, errRejected) && n.cfg.Machine.Identified:
+		return fmt.Sprintf("the certificate of this node has to contain its Name, %q; or if all nodes share one certificate, "+
+			`TLSConfig.Identity has to return "" on all of them`, n.directory.self), misled
+	case errors.Is(err, errRejected):
+		return "most likely it is a node with another Transport, a proxy, a load balancer or another program; " +
+			"use the address of a node itself, and the same Transport on all. " +
+			"A node does the same while it stops or is overloaded", misled
+	case refused(err):
+		return "check that a node runs there, and the port", down
+	case n.streams == nil:
+		return fmt.Sprintf("check that a node runs there, and that the network passes packets to its port. "+
+			"A node with another Config.Cluster than %q, or another Sealer, key or Codec, does not respond either: "+
+			"look at Stats().Drops there", n.cfg.Cluster), silent
+	}
+	return "check that a node runs there, and that the network passes UDP and TCP to its port", silent
 }
 
 func isIPPort(addr string) bool {

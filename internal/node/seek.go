@@ -24,8 +24,9 @@ const (
 	// start the seeds may be a second late, and later they may be down for
 	// a day.
 	minSeekPause = time.Second
-	// maxSeekAddrs is the maximum number of addresses that a node without
-	// other members contacts at once. Other nodes contact one.
+	// maxSeekAddrs is the number of seeds that have to accept a node without
+	// other members. It contacts all seeds until then. Other nodes contact
+	// one.
 	maxSeekAddrs = 3
 	// seekShare is the average number of members that contact a seed in
 	// each SeedInterval, in a cluster of any size.
@@ -49,6 +50,9 @@ type seeker struct {
 	snapshot *snapshot                               // or nil
 	interval time.Duration
 	calling  chan struct{} // has a token while discover is called
+	// waited is the number of rounds in a row that had no time for an
+	// address.
+	waited map[string]int
 
 	// tried reports that the seeds were contacted once, and only that they
 	// and the snapshot contain no other address than our own.
@@ -65,7 +69,9 @@ func newSeeker(n *Node) *seeker {
 // run contacts seeds until the node closes or has left, or, if the interval is
 // negative, until it has found another member.
 func (s *seeker) run() {
-	pause, quiet, was := minSeekPause, false, connected
+	// Until a seed has accepted this node, other members that have joined it
+	// may be as lost as it is: the seeds may start a little later.
+	pause, quiet, was, settled := minSeekPause, false, connected, false
 	most := s.interval
 	if most < 0 {
 		most = core.LAN().SeedInterval
@@ -75,17 +81,18 @@ func (s *seeker) run() {
 		switch {
 		case now == departed || now == connected && s.interval < 0:
 			return
-		case now == connected && was != isolated:
+		case now == connected && was != isolated && settled:
 			quiet = false
 			s.lookAround()
 		default:
 			// A node that was isolated until now has members that
 			// respond, but they may have forgotten it.
 			quiet = !s.findCluster(quiet)
+			settled = !quiet || pause >= most
 		}
 		was = now
 		wait := most
-		if now = s.situation(); now == alone || now == isolated {
+		if now = s.situation(); now == alone || now == isolated || !settled {
 			wait = min(pause, most)
 			pause = min(2*pause, most)
 		} else {
@@ -139,13 +146,13 @@ func (s *seeker) findCluster(quiet bool) bool {
 	if s.only.Store(len(found)+len(remembered)+len(problems) == 0); s.only.Load() {
 		return true
 	}
-	accepted, failed := s.contact(ctx, alternate(found, remembered, maxSeekAddrs))
+	accepted, failed := s.contact(ctx, alternate(found, remembered, maxSeedAddrs))
 	problems = append(problems, failed...)
 	switch {
 	case accepted > 0:
 		s.node.log.info("joined the cluster", "seeds", accepted)
 	case !quiet && s.node.context.Err() == nil:
-		s.node.log.warn("no seed accepted this node, retrying", "error", errors.Join(problems...))
+		s.node.log.warn("no seed accepted this node, retrying", "error", summarize(problems))
 	}
 	return accepted > 0
 }
@@ -175,19 +182,26 @@ func (s *seeker) lookAround() {
 	}
 }
 
-// contact exchanges member lists with the seeds and returns how many have
-// accepted this node.
+// contact exchanges member lists with the seeds until enough of them have
+// accepted this node, and returns their number. Seeds that it had no time for
+// come first in the next round.
 func (s *seeker) contact(ctx context.Context, seeds []seed) (accepted int, problems []error) {
-	c := &s.node.counters
-	c.SeedsAsked.Add(uint64(len(seeds)))
-	results := s.node.contact(ctx, seeds, (*core.Machine).Rejoin)
+	slices.SortStableFunc(seeds, func(a, b seed) int { return s.waited[b.addr] - s.waited[a.addr] })
+	waited := make(map[string]int)
+	results := s.node.contact(ctx, seeds, maxSeekAddrs, (*core.Machine).Rejoin)
 	for range seeds {
-		if r := <-results; r.err != nil {
-			problems = append(problems, r.err)
-		} else {
+		switch r := <-results; {
+		case r.err == nil, errors.Is(r.err, errNotMerged): // Ready waits for the state
 			accepted++
+		case errors.Is(r.err, errLate):
+			waited[r.seed.addr] = s.waited[r.seed.addr] + 1
+		case !errors.Is(r.err, errSkipped):
+			problems = append(problems, r.err)
 		}
 	}
+	s.waited = waited
+	c := &s.node.counters
+	c.SeedsAsked.Add(uint64(accepted + len(problems)))
 	c.SeedsSilent.Add(uint64(len(problems)))
 	return accepted, problems
 }
@@ -234,24 +248,17 @@ func (s *seeker) callDiscover(ctx context.Context) ([]string, error) {
 	default:
 		return nil, errDiscoverBusy
 	}
-	var (
-		texts  []string
-		err    error
-		called = make(chan struct{})
-	)
-	go func() {
-		defer func() {
-			if p := recover(); p != nil {
-				s.node.counters.Panics.Add(1)
-				err = fmt.Errorf("swim: Config.Discover panicked: %v", p)
-			}
-			<-s.calling
-			close(called)
-		}()
+	var texts []string
+	called := s.node.log.call("Config.Discover", func() (err error) {
+		defer func() { <-s.calling }()
 		texts, err = s.discover(ctx)
-	}()
+		return err
+	})
 	select {
-	case <-called:
+	case err := <-called:
+		if errors.Is(err, errNotReturned) {
+			return nil, fmt.Errorf("swim: Config.Discover: %w", err)
+		}
 		return texts, err
 	case <-ctx.Done():
 		return nil, fmt.Errorf("swim: Config.Discover takes too long: %w", ctx.Err())

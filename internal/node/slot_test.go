@@ -1,6 +1,7 @@
 package node
 
 import (
+	"errors"
 	"net"
 	"sync/atomic"
 	"testing"
@@ -34,79 +35,117 @@ func newPipe(t *testing.T, from string) (end *pipeEnd, peer net.Conn) {
 	return &pipeEnd{Conn: ours, from: from}, peer
 }
 
-// The host that holds the most gives way, with its slowest.
+// A new stream never waits: the host that has the most gives way, with its
+// slowest, unless their requests are complete.
 func TestSlowestOfTheGreediestGivesWay(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var evicted atomic.Uint64
-		table := newStreamSlots(5, &evicted)
-		take := func(from string) (*slot, net.Conn) {
+		var replaced atomic.Uint64
+		table := newStreamSlots(1, &replaced)
+		admit := func(from string) (*slot, net.Conn) {
 			end, peer := newPipe(t, from)
-			s := table.take(end, nil)
-			time.Sleep(minSlotTime)
+			start := time.Now()
+			s := table.admit(end)
+			if took := time.Since(start); took > 0 {
+				t.Errorf("admitted after %v", took)
+			}
+			time.Sleep(minArriveTime)
 			return s, peer
 		}
-		alone, _ := take("10.0.0.1:1") // the slowest of all
-		quick, peer := take("10.0.0.2:1")
-		slow, _ := take("10.0.0.2:2")
-		last, _ := take("10.0.0.2:3")
-		waiting, _ := take("10.0.0.2:4")
-		waiting.setTurn(ours) // it is not its fault
+		alone, _ := admit("[2001:db8:1::1]:1") // the slowest of all
+		quick, peer := admit("[2001:db8:2::1]:1")
+		slow, _ := admit("[2001:db8:2::2]:1")
+		last, _ := admit("[2001:db8:2:0:3::]:1")
+		var complete []*slot
+		for range arrivingPerPlace - 4 {
+			s, _ := admit("[2001:db8:2::4]:1")
+			s.setStage(waiting)
+			complete = append(complete, s)
+		}
 		go func() { _, _ = peer.Write(make([]byte, minStreamRate)) }()
 		if _, err := quick.Read(make([]byte, minStreamRate)); err != nil {
 			t.Fatal(err)
 		}
-		for i, want := range []*slot{slow, last} {
-			if s, _ := take("10.0.0.3:1"); s == nil {
-				t.Fatal("no slot")
+		for i, want := range []*slot{slow, last, quick} {
+			s, _ := admit("10.0.0.3:1")
+			if s == nil {
+				t.Fatal("not admitted")
 			}
-			if !want.wasReplaced() || !want.Conn.(*pipeEnd).closed.Load() || int(evicted.Load()) != i+1 {
-				t.Errorf("%d gave way, and %s: %v", evicted.Load(), want.RemoteAddr(), want.wasReplaced())
+			s.setStage(waiting)
+			if _, err := want.Read(make([]byte, 1)); !want.wasReplaced() || !errors.Is(err, errCrowded) || int(replaced.Load()) != i+1 {
+				t.Errorf("%d gave way, and %s: %v, %v", replaced.Load(), want.RemoteAddr(), want.wasReplaced(), err)
 			}
-			want.release() // as whoever serves it does
-			if got := table.taken(); got != 5 {
-				t.Errorf("%d slots taken, want 5", got)
+			want.release() // as the goroutine that serves it does
+			if got := table.taken(); got != arrivingPerPlace {
+				t.Errorf("%d streams, want %d", got, arrivingPerPlace)
 			}
 		}
-		// Two hosts hold two each now.
-		if s, _ := take("10.0.0.4:1"); s == nil || alone.wasReplaced() || waiting.wasReplaced() || evicted.Load() != 3 {
-			t.Errorf("%d gave way, the lonely one: %v, the one that waits for us: %v", evicted.Load(), alone.wasReplaced(), waiting.wasReplaced())
+		if s, _ := admit("10.0.0.4:1"); s == nil || !alone.wasReplaced() {
+			t.Error("the last one without a request did not give way")
+		}
+		table.mu.Lock()
+		for s := range table.open {
+			s.stage = waiting
+		}
+		table.mu.Unlock()
+		if s, _ := admit("10.0.0.5:1"); s != nil {
+			t.Error("admitted instead of a complete request")
+		}
+		for _, s := range complete {
+			if s.wasReplaced() {
+				t.Error("a complete request gave way")
+			}
 		}
 	})
 }
 
-// A slot is kept for a minimum time, and a new stream waits for that.
-func TestSlotsAreKeptForAWhile(t *testing.T) {
+// If many honest nodes join at once, they do not replace each other before their
+// requests are read.
+func TestYoungStreamsStay(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		table := newStreamSlots(1, new(atomic.Uint64))
-		first, _ := newPipe(t, "a")
-		table.take(first, nil)
-		start := time.Now()
-		second, _ := newPipe(t, "b")
-		s := table.take(second, nil)
-		if took := time.Since(start); s == nil || took != minSlotTime || !first.closed.Load() {
-			t.Fatalf("a slot after %v, the first closed: %v", took, first.closed.Load())
+		admitted := 0
+		for range 3 * arrivingPerPlace {
+			if end, _ := newPipe(t, "10.0.0.1:1"); table.admit(end) != nil {
+				admitted++
+			}
 		}
-		s.setTurn(ours)
-		start = time.Now()
-		third, _ := newPipe(t, "c")
-		if got := table.take(third, nil); got != nil || time.Since(start) != maxSlotWait {
-			t.Errorf("%v after %v, want none after %v", got, time.Since(start), maxSlotWait)
+		if admitted != arrivingPerPlace || table.replaced.Load() != 0 {
+			t.Errorf("%d admitted, %d replaced", admitted, table.replaced.Load())
 		}
-		start = time.Now()
-		go func() {
-			time.Sleep(maxSlotWait / 2)
-			s.release()
-		}()
-		if got := table.take(third, nil); got == nil || time.Since(start) != maxSlotWait/2 {
-			t.Errorf("%v after %v", got, time.Since(start))
+	})
+}
+
+// A complete request waits for a place, which a peer that does not read its
+// response loses after a minimum time.
+func TestPlacesAreKeptForAWhile(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		table := newStreamSlots(1, new(atomic.Uint64))
+		place := func(from string, closing chan struct{}) (s *slot, ok bool, took time.Duration) {
+			end, _ := newPipe(t, from)
+			s, start := table.admit(end), time.Now()
+			ok = s.takePlace(closing)
+			return s, ok, time.Since(start)
+		}
+		first, _, _ := place("a", nil)
+		first.setStage(responding)
+		s, ok, took := place("b", nil)
+		if !ok || took != minPlaceTime || !first.Conn.(*pipeEnd).closed.Load() {
+			t.Fatalf("a place after %v: %v", took, ok)
+		}
+		if _, ok, took := place("c", nil); ok || took != maxPlaceWait { // b waits for this node
+			t.Errorf("%v after %v, want none after %v", ok, took, maxPlaceWait)
+		}
+		time.AfterFunc(maxPlaceWait/2, s.release)
+		s, ok, took = place("d", nil)
+		if !ok || took != maxPlaceWait/2 {
+			t.Errorf("%v after %v", ok, took)
 		}
 		closing := make(chan struct{})
 		close(closing)
-		fourth, _ := newPipe(t, "d")
-		start = time.Now()
-		if got := table.take(fourth, closing); got != nil || time.Since(start) != 0 {
-			t.Errorf("closing: %v after %v", got, time.Since(start))
+		if _, ok, took := place("e", closing); ok || took != 0 {
+			t.Errorf("closing: %v after %v", ok, took)
 		}
+		s.release()
 	})
 }
 
@@ -119,7 +158,7 @@ func TestWritesHaveToMakeHeadway(t *testing.T) {
 			whole bool
 		}{{2 * minStreamRate, true}, {minStreamRate / 8, false}, {0, false}} {
 			end, peer := newPipe(t, "a")
-			s := newStreamSlots(1, new(atomic.Uint64)).take(end, nil)
+			s := newStreamSlots(1, new(atomic.Uint64)).admit(end)
 			stop := make(chan struct{})
 			go func() {
 				buf := make([]byte, 1024)

@@ -3,7 +3,9 @@ package node
 import (
 	"context"
 	"errors"
+	"io"
 	"net"
+	"strings"
 
 	"github.com/swim-go/swim/internal/core"
 	"github.com/swim-go/swim/internal/protocol"
@@ -23,73 +25,138 @@ func (n *Node) acceptStreams() {
 			continue
 		}
 		pause.reset()
-		if !n.rates.streams.AllowHost(n.clock.elapsed(), conn.RemoteAddr().String()) {
+		if from := conn.RemoteAddr().String(); !n.rates.allowStream(n.clock.elapsed(), from, n.directory.addrs.hasHost(from)) {
+			n.reject(conn, errRate)
 			_ = conn.Close()
 			continue
 		}
-		s := n.slots.take(conn, n.closing)
+		s := n.slots.admit(conn)
 		if s == nil {
 			n.counters.TooManyStreams.Add(1)
+			n.reject(conn, errCrowded)
 			_ = conn.Close()
 			continue
 		}
-		n.running.Go(func() {
+		n.runOnce(func() {
 			defer s.release()
 			n.serve(s)
-		})
+		}, nil)
 	}
 }
 
-// serve answers the request of a peer's stream.
+// serve answers the request of a peer's stream. After a message of a member, it
+// reads the next one.
 func (n *Node) serve(s *slot) {
 	ctx, cancel := context.WithTimeout(n.context, n.cfg.StreamTimeout)
 	defer cancel()
-	defer closeWith(ctx, s)()
-	if err := n.respond(ctx, s); err != nil && n.log.debugs() {
+	stop := context.AfterFunc(ctx, func() { _ = s.Close() })
+	n.serveRequests(ctx, s)
+	if stop() && s.watcher != "" {
+		s.release()
+		n.hold(s.watcher, s.Conn)
+	}
+	_ = s.Close()
+}
+
+func (n *Node) serveRequests(ctx context.Context, s *slot) {
+	frame, err := n.readFrame(s)
+	for err == nil {
+		var more bool
+		if more, err = n.respond(ctx, s, frame); !more {
+			break
+		}
+		frame, err = n.receiveFrame(s)
+		if errors.Is(err, io.EOF) { // between two messages
+			return
+		}
+		n.countFrame(s, frame, err)
+	}
+	n.reject(s.Conn, err)
+	if err != nil && n.log.debugs() {
 		n.log.debug("a stream of a peer ended early", "from", s.RemoteAddr().String(), "error", err)
 	}
 }
 
-func (n *Node) respond(ctx context.Context, s *slot) error {
-	frame, err := n.readFrame(s)
-	if err != nil {
-		return err
+// respond answers the request in a frame. It returns true if another one may
+// follow.
+func (n *Node) respond(ctx context.Context, s *slot, frame *unopenedFrame) (more bool, err error) {
+	if !s.takePlace(n.closing) {
+		frame.free()
+		n.counters.TooManyStreams.Add(1)
+		return false, errCrowded
 	}
-	s.setTurn(ours)
 	var response *wire.Message
+	var sender string
 	from := core.Path{Addr: s.RemoteAddr().String(), Stream: true, Identity: peerIdentity(s.Conn)}
 	err = n.withMessage(ctx, frame, from, func(in *inbound) (err error) {
-		response, err = n.submit(ctx, in)
-		return err
+		sender = strings.Clone(in.msg.Sender.Name)
+		if response, err = n.submit(ctx, in); err != nil || response != nil {
+			return err
+		}
+		switch {
+		case in.msg.Sender.Name == n.directory.self:
+			return errNamesake
+		case in.msg.Kind == protocol.User && n.busy():
+			return errSlowDelegate
+		case in.msg.Kind == protocol.Watch:
+			return errWatch
+		case in.msg.Kind == protocol.UserState && n.cfg.Machine.MaxStateBytes == 0:
+			return errStateless
+		}
+		return nil
 	})
 	if err != nil || response == nil {
-		return err
+		return false, err
 	}
 	if response.Kind == protocol.UserStateReply {
 		if err := n.fillState(ctx, response); err != nil {
-			return err
+			return false, err
 		}
 	}
 	message, err := n.encodeFrame(ctx, response)
 	if err != nil {
-		return err
+		return false, err
 	}
-	s.setTurn(theirs)
-	return n.writeFrame(s, message)
+	s.setStage(responding)
+	if response.Kind == protocol.Watched && *protocol.WatchPurpose(response) != protocol.GreetingOnly {
+		s.watcher = sender
+	}
+	if err := n.writeFrame(s, message); err != nil || response.Kind != protocol.Receipt {
+		return false, err
+	}
+	s.setStage(waiting)
+	if !n.slowDown(ctx, s.RemoteAddr().String()) {
+		return false, nil
+	}
+	s.setStage(arriving)
+	return true, nil
+}
+
+// slowDown waits until a host may send the next message over a stream. It
+// returns false if ctx ends first.
+func (n *Node) slowDown(ctx context.Context, from string) bool {
+	for !n.rates.messages.AllowHost(n.clock.elapsed(), from) {
+		if !sleep(messagePause, ctx.Done()) {
+			return false
+		}
+	}
+	return true
 }
 
 // withMessage decodes the message in a frame and calls use with it. A frame can
 // decode to hundreds of times its size, so only a few messages exist at the
 // same time, however many streams are open.
-func (n *Node) withMessage(ctx context.Context, frame []byte, from core.Path, use func(*inbound) error) error {
+func (n *Node) withMessage(ctx context.Context, frame *unopenedFrame, from core.Path, use func(*inbound) error) error {
+	defer frame.free()
 	if err := n.beginCoding(ctx); err != nil {
 		return err
 	}
 	defer n.endCoding()
 	in := &inbound{from: from, reply: make(chan *wire.Message, 1)}
-	if err := n.decode(in, frame, from.Addr, n.cfg.MaxStreamBytes); err != nil {
+	if err := n.decode(in, frame.packet(), from.Addr, n.cfg.MaxStreamBytes); err != nil {
 		return err
 	}
+	frame.free()
 	return use(in)
 }
 
@@ -99,7 +166,8 @@ var errRate = errors.New("swim: the peer exceeds its rate")
 // submit gives a message from a stream to the loop and returns the response, or
 // nil if there is none.
 func (n *Node) submit(ctx context.Context, in *inbound) (*wire.Message, error) {
-	if k := in.msg.Kind; (k == protocol.Sync || k == protocol.Visit) && !n.rates.syncs.AllowHost(n.clock.elapsed(), in.from.Addr) {
+	if k := in.msg.Kind; (k == protocol.Sync || k == protocol.Visit) &&
+		!n.rates.allowSync(n.clock.elapsed(), in.from.Addr, n.directory.addrs.hasHost(in.from.Addr)) {
 		return nil, errRate
 	}
 	n.vet(&in.msg)

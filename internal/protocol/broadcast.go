@@ -14,8 +14,12 @@ import (
 //   - void: it has neither Channel nor Payload, because a later broadcast with
 //     the same key replaced it. It shows that nothing is missing at Seq;
 //   - in a [Fetch] packet, a list of those that the sender has of Origin: all
-//     below Seq, and those from Seq on whose bit is set in Payload. The lowest
-//     bit of the first byte stands for Seq itself.
+//     below Seq, and some from Seq on. It can still send the last Size ones
+//     below Seq. Payload begins with a varint: a receiver that knows none yet
+//     begins as many numbers before Seq, or asks Origin if that leads to 0. Then
+//     comes a bit for each number from Seq on, the lowest bit of each byte
+//     first. Seq is 0 if the sender asks where to begin. Then the varint is the
+//     number of milliseconds for which it has known Origin, or 0 if for long.
 
 // IsVoid reports whether b only shows that nothing is missing at its Seq.
 func IsVoid(b *wire.Broadcast) bool { return b.Channel == "" && b.Size == 0 && len(b.Payload) == 0 }

@@ -31,7 +31,12 @@ func CheckMessage(m *wire.Message) error {
 		return fmt.Errorf("sender: %w", err)
 	}
 	switch m.Kind {
-	case Ping, PingReq, Ack, Nack, User, UserState, UserStateReply:
+	case Ack:
+		if m.Target == "" { // the sender; see AckTarget
+			break
+		}
+		fallthrough
+	case Ping, PingReq, Nack, User, UserState, UserStateReply, Watch, Watched, Look, Looked:
 		if err := CheckName(m.Target); err != nil {
 			return fmt.Errorf("target: %w", err)
 		}
@@ -62,8 +67,10 @@ func CheckUpdate(u *wire.Update) error {
 		return fmt.Errorf("%w: metadata of %d bytes, want at most %d", ErrInvalid, len(u.Meta), MaxMetaBytes)
 	case len(u.Token) > MaxTokenBytes:
 		return fmt.Errorf("%w: token of %d bytes, want at most %d", ErrInvalid, len(u.Token), MaxTokenBytes)
-	case len(u.From) > MaxNameBytes:
-		return fmt.Errorf("%w: accuser of %d bytes, want at most %d", ErrInvalid, len(u.From), MaxNameBytes)
+	case u.From != "":
+		if err := CheckName(u.From); err != nil {
+			return fmt.Errorf("%w, for the accuser", err)
+		}
 	}
 	return nil
 }

@@ -73,7 +73,7 @@ func TestMessageCheck(t *testing.T) {
 	good := wire.Message{Kind: Ping, Sender: wire.Sender{Name: "a"}, Target: "b"}
 	for field, spoil := range map[string]func(*wire.Message){
 		"kind":       func(m *wire.Message) { m.Kind = 0 },
-		"kind 18":    func(m *wire.Message) { m.Kind = Visit + 1 },
+		"kind 23":    func(m *wire.Message) { m.Kind = Looked + 1 },
 		"sender":     func(m *wire.Message) { m.Sender.Name = "" },
 		"target":     func(m *wire.Message) { m.Target = "" },
 		"claims":     func(m *wire.Message) { m.Updates = make([]wire.Update, wire.MaxUpdates+1) },
@@ -101,7 +101,7 @@ func TestCheckAllocatesNothingForWhatIsGood(t *testing.T) {
 }
 
 func TestNames(t *testing.T) {
-	for _, r := range []Reason{0, Announced, ProbeFailed, Accused, Expired, Refuted, Restarted, Forgotten} {
+	for _, r := range []Reason{0, Announced, ProbeFailed, Accused, Expired, Refuted, Restarted, PortClosed, Forgotten} {
 		if r.String() == "" {
 			t.Errorf("reason %d without a name", r)
 		}

@@ -1,6 +1,10 @@
 package protocol
 
-import "github.com/swim-go/swim/wire"
+import (
+	"cmp"
+
+	"github.com/swim-go/swim/wire"
+)
 
 // The meaning of two fields of a [wire.Message], Cursor and Digest, depends on
 // the kind of the message. Each function below returns one of them under the
@@ -23,8 +27,17 @@ const (
 	// Responding, as [FetchStage], says that this Fetch is the response to
 	// another one, and needs none itself.
 	Responding = 1
+	// NotTaken, as [ReceiptStatus], says that the message has arrived, but the
+	// user of the receiver takes no messages.
+	NotTaken = 1
 	// Joining, as [StateStage], says that the sender is joining.
 	Joining = 1
+	// GreetingOnly, as [WatchPurpose], says that the sender only wants to know
+	// whether the process lives, and closes the stream after the response.
+	GreetingOnly = 1
+	// Gone and Living, as [Finding], are the results of a [Look].
+	Gone   = 1
+	Living = 2
 )
 
 // FirstRow returns the row of the receiver's member list at which the response
@@ -45,16 +58,54 @@ func Verdict(m *wire.Message) *uint32 { return &m.Cursor }
 // [Responding].
 func FetchStage(m *wire.Message) *uint32 { return &m.Cursor }
 
+// Mark returns the number that a [Ping] or an [Ack] carries for package
+// broadcast.
+func Mark(m *wire.Message) *uint64 { return &m.Digest }
+
 // StateStage returns 0 for a periodic exchange by [UserState], and otherwise
 // [Joining].
 func StateStage(m *wire.Message) *uint32 { return &m.Cursor }
 
+// ReceiptStatus returns 0 for a [Receipt] of a message that the user gets, and
+// otherwise [NotTaken].
+func ReceiptStatus(m *wire.Message) *uint32 { return &m.Cursor }
+
+// Receiver returns the [NameHash] of the member that a [Gossip] or [PingReq] is
+// for. 0 means that the sender does not know it, as in the response to a packet.
+// The name itself would leave less space for updates.
+func Receiver(m *wire.Message) *uint32 { return &m.Cursor }
+
+// NameHash returns a hash of the name of a member, which is never 0 (FNV-1a).
+func NameHash(name string) uint32 {
+	h := uint32(2166136261)
+	for i := range len(name) {
+		h = (h ^ uint32(name[i])) * 16777619
+	}
+	return max(h, 1)
+}
+
 // ViewDigest returns the digest of the live members that the sender of a [Ping]
-// or an [Ack] knows. Equal views have equal digests; 0 means that there is none.
-func ViewDigest(m *wire.Message) *uint64 { return &m.Digest }
+// or an [Ack] knows. Equal views have equal digests. 0 in an Ack means that it is the
+// digest of the ping, and [NoView] that there is none.
+func ViewDigest(m *wire.Message) *uint32 { return &m.Cursor }
+
+// NoView is the digest of a member that has none.
+const NoView = 1
+
+// AckTarget returns the name of the pinged member. An ack that has come directly leaves it
+// out.
+func AckTarget(m *wire.Message) string { return cmp.Or(m.Target, m.Sender.Name) }
+
+// WatchPurpose returns 0 for a [Watch] or a [Watched] whose stream stays open,
+// and otherwise [GreetingOnly].
+func WatchPurpose(m *wire.Message) *uint32 { return &m.Cursor }
+
+// Finding returns the result in a [Looked]: [Gone] or [Living].
+func Finding(m *wire.Message) *uint32 { return &m.Cursor }
 
 // TargetEpoch returns the epoch of the process that a [User] message is for, so
-// that a restarted process does not get the messages for its predecessor.
+// that a restarted process does not get the messages for its predecessor. In the
+// messages of package watch it is that of the process that is watched.
 func TargetEpoch(m *wire.Message) *uint64 { return &m.Digest }
 
 // StateDigest returns the digest of the sender's state in a [UserState] or a

@@ -16,7 +16,7 @@ const (
 	// Nack is the response of a relay that has received the PingReq and no Ack
 	// of the target yet (Lifeguard's LHA-Probe).
 	Nack
-	// Gossip carries updates or broadcasts and needs no response.
+	// Gossip carries updates and needs no response.
 	Gossip
 	// Sync carries the sender's whole member list and requests the receiver's.
 	Sync
@@ -37,7 +37,7 @@ const (
 	// announced one; see [IsAnnounced]. In a packet it lists the broadcasts
 	// that the sender has, and requests the others.
 	Fetch
-	// Fetched is the response to a Fetch over a stream.
+	// Fetched carries the broadcasts that a Fetch requested.
 	Fetched
 	// Receipt acknowledges a User message with a Seq.
 	Receipt
@@ -51,18 +51,40 @@ const (
 	// only the update about the sender. The response is a SyncReply or a
 	// Refusal.
 	Visit
+	// Broadcast carries new broadcasts and needs no response.
+	Broadcast
+	// Watch opens a stream that stays open until one of the processes ends.
+	// The response is a Watched. See package watch.
+	Watch
+	// Watched is the greeting of a process that is watched.
+	Watched
+	// Look requests that the receiver looks whether the target has ended.
+	Look
+	// Looked is the response to a Look.
+	Looked
 
 	kinds = iota
 )
+
+// FirstWatchSeq is the first Seq of package watch. Those of package core are
+// lower, since an ack does not say to which of the two it belongs.
+const FirstWatchSeq = 1 << 31
 
 var kindNames = [...]string{
 	Ping: "ping", PingReq: "ping-req", Ack: "ack", Nack: "nack", Gossip: "gossip", Sync: "sync", SyncReply: "sync-reply",
 	User: "user", Refusal: "refusal", Compare: "compare", Comparison: "comparison", Fetch: "fetch", Fetched: "fetched",
 	Receipt: "receipt", UserState: "user-state", UserStateReply: "user-state-reply", Visit: "visit",
+	Broadcast: "broadcast", Watch: "watch", Watched: "watched", Look: "look", Looked: "looked",
 }
 
 // ValidKind reports whether kind is one of the kinds above.
 func ValidKind(kind uint8) bool { return kind >= 1 && kind <= kinds }
+
+// IsBroadcast reports whether messages of that kind are for package broadcast.
+func IsBroadcast(kind uint8) bool { return kind == Broadcast || kind == Fetch || kind == Fetched }
+
+// IsWatch reports whether messages of that kind are for package watch.
+func IsWatch(kind uint8) bool { return kind >= Watch && kind <= Looked }
 
 // KindName returns the name of a kind for logs and tests.
 func KindName(kind uint8) string {

@@ -19,6 +19,12 @@ const (
 	Refuted
 	// Restarted: another process has the member's name now.
 	Restarted
+	// PortClosed: the member's host refuses connections to its port, so
+	// its process has probably ended.
+	PortClosed
+	// ProcessEnded: the member's host has closed the connections of its
+	// process and refuses new ones.
+	ProcessEnded
 	// Forgotten: the member had been gone for so long that it was removed.
 	Forgotten
 )
@@ -37,6 +43,10 @@ func (r Reason) String() string {
 		return "refuted"
 	case Restarted:
 		return "restarted"
+	case PortClosed:
+		return "port closed"
+	case ProcessEnded:
+		return "process ended"
 	case Forgotten:
 		return "forgotten"
 	}

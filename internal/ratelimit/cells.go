@@ -59,9 +59,36 @@ func (c *cell) raise(at int64) {
 	}
 }
 
+// cells returns the table.
+func (l *Limiter) cells() []cell {
+	for {
+		if t := l.table.Load(); t != nil {
+			return *t
+		}
+		t := make([]cell, rows*(l.mask+1))
+		l.table.CompareAndSwap(nil, &t)
+	}
+}
+
+// Release frees the memory for sources if none was charged in the time idle before now. A
+// cell of a time that has passed says as much as an empty one. An arrival at the same
+// moment may not be charged.
+func (l *Limiter) Release(now, idle time.Duration) {
+	t := l.table.Load()
+	if t == nil {
+		return
+	}
+	for i := range *t {
+		if (*t)[i].Load() > int64(now-idle) {
+			return
+		}
+	}
+	l.table.CompareAndSwap(t, nil)
+}
+
 // cellsOf returns the cells of the source with the given hash, one in each row.
 func (l *Limiter) cellsOf(key uint64) (mine [rows]*cell) {
-	row := l.cells
+	row := l.cells()
 	for i := range mine {
 		mine[i] = &row[key>>(cellBits*i)&l.mask]
 		row = row[l.mask+1:]

@@ -44,9 +44,10 @@ const (
 )
 
 // Limiter decides for each arrival whether it exceeds the rate of its source or
-// the total rate. Its memory does not depend on the number of sources, it does
-// not allocate, and a decision takes some tens of nanoseconds, so it can stand
-// before all other checks. It is safe for concurrent use.
+// the total rate. Its memory does not depend on the number of sources, and a
+// decision takes some tens of nanoseconds, so it can stand before all other
+// checks. Only the first arrival, and the first one after [Limiter.Release],
+// allocates. It is safe for concurrent use.
 //
 // The rule is the generic cell rate algorithm of ITU-T I.371: a cell holds the
 // time at which the next arrival is due if they come evenly, and an arrival is
@@ -77,7 +78,8 @@ type Limiter struct {
 	source, total pace
 	seed          maphash.Seed
 	mask          uint64
-	cells         []cell // row by row; nil if sources are not limited
+	sources       bool                   // sources are limited
+	table         atomic.Pointer[[]cell] // row by row; nil if no source was charged of late
 	all           cell
 
 	shedSource, shedTotal atomic.Uint64
@@ -93,16 +95,14 @@ type Shed struct {
 func New(l Limits) *Limiter {
 	n := min(max(cmp.Or(l.Cells, defaultCells), 1), maxCells)
 	n = 1 << bits.Len(uint(n-1))
-	r := &Limiter{
-		source: l.Source.pace(defaultSourcePerSecond),
-		total:  l.Total.pace(defaultTotalPerSecond),
-		seed:   maphash.MakeSeed(),
-		mask:   uint64(n - 1),
+	source := l.Source.pace(defaultSourcePerSecond)
+	return &Limiter{
+		source:  source,
+		total:   l.Total.pace(defaultTotalPerSecond),
+		seed:    maphash.MakeSeed(),
+		mask:    uint64(n - 1),
+		sources: !source.unlimited(),
 	}
-	if !r.source.unlimited() {
-		r.cells = make([]cell, rows*n)
-	}
-	return r
 }
 
 // Allow reports whether an arrival from source is within the limits, and
@@ -115,7 +115,7 @@ func (l *Limiter) Allow(now time.Duration, source string) bool {
 		return true
 	}
 	var key uint64
-	if l.cells != nil {
+	if l.sources {
 		key = maphash.String(l.seed, source)
 	}
 	return l.allow(int64(now), key)
@@ -129,7 +129,7 @@ func (l *Limiter) AllowHost(now time.Duration, source string) bool {
 		return true
 	}
 	var key uint64
-	if l.cells != nil {
+	if l.sources {
 		key = hashHost(l.seed, source)
 	}
 	return l.allow(int64(now), key)
@@ -153,7 +153,7 @@ func (l *Limiter) allow(now int64, key uint64) bool {
 		l.shedTotal.Add(1)
 		return false
 	}
-	if l.cells != nil && !l.charge(now, key) {
+	if l.sources && !l.charge(now, key) {
 		l.shedSource.Add(1)
 		return false
 	}

@@ -187,11 +187,30 @@ func TestFloodersRarelyCoverAnother(t *testing.T) {
 // A limiter uses the memory that its comment states, and does not grow.
 func TestLimiterMemory(t *testing.T) {
 	for cells, want := range map[int]int{0: 1 << 10, -1: 1, 1: 1, 3: 4, 1000: 1 << 10, 1 << 30: 1 << 16} {
-		if got := len(New(Limits{Cells: cells}).cells); got != rows*want {
+		if got := len(New(Limits{Cells: cells}).cells()); got != rows*want {
 			t.Errorf("Cells %d: %d cells in all, want %d", cells, got, rows*want)
 		}
 	}
-	if l := New(Limits{Source: Rate{PerSecond: -1}}); l.cells != nil {
+	if l := New(Limits{Source: Rate{PerSecond: -1}}); l.sources {
 		t.Error("cells for sources that are not limited")
+	}
+}
+
+// A Limiter frees its memory when it says nothing any more, and not before.
+func TestRelease(t *testing.T) {
+	l := New(Limits{Source: Rate{PerSecond: 1, Burst: 20}, Total: Rate{PerSecond: -1}})
+	for range 20 {
+		l.Allow(0, "a")
+	}
+	l.Release(25*time.Second, 10*time.Second)
+	if l.table.Load() == nil {
+		t.Error("released 5 s after the last charge was worked off")
+	}
+	l.Release(30*time.Second, 10*time.Second)
+	if l.table.Load() != nil {
+		t.Error("not released after 10 s without an arrival")
+	}
+	if !l.Allow(31*time.Second, "a") {
+		t.Error("an arrival after a release is rejected")
 	}
 }

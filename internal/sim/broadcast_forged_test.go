@@ -12,7 +12,7 @@ import (
 // A forged packet says that a member has sent far more broadcasts than it has. Its next
 // broadcasts still reach all nodes.
 func TestAForgedBroadcastSilencesNobody(t *testing.T) {
-	s := New(23)
+	s := talking(23)
 	cluster(s, 12)
 	s.Run(15 * time.Second)
 	a := listen(t, s)
@@ -25,7 +25,7 @@ func TestAForgedBroadcastSilencesNobody(t *testing.T) {
 	a.ignored = "forged"
 	forged := wire.Broadcast{Origin: victim.Name, Epoch: victim.M.Local().Epoch, Seq: 1 << 62, Channel: "chat", Payload: []byte(a.ignored)}
 	s.Inject(s.nodes[2], core.Path{Addr: liar.Addr}, &wire.Message{
-		Kind: protocol.Gossip, Sender: wire.Sender{Name: liar.Name, Epoch: liar.M.Local().Epoch}, Broadcasts: []wire.Broadcast{forged},
+		Kind: protocol.Broadcast, Sender: wire.Sender{Name: liar.Name, Epoch: liar.M.Local().Epoch}, Broadcasts: []wire.Broadcast{forged},
 	})
 	s.Run(s.Now() + 5*time.Second)
 	for range 10 {

@@ -2,10 +2,13 @@ package sim
 
 import (
 	"fmt"
+	"strconv"
+	"strings"
 	"testing"
 	"time"
 
-	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/broadcast"
+	"github.com/swim-go/swim/internal/effort"
 )
 
 // audience checks that each node receives each broadcast once, and in the order of its
@@ -23,9 +26,16 @@ type audience struct {
 	ignored string // a text that is not a number
 }
 
+// talking returns a cluster whose nodes can broadcast.
+func talking(seed uint64) *Sim {
+	s := New(seed)
+	s.Broadcasts = broadcast.DefaultLimits()
+	return s
+}
+
 func listen(t *testing.T, s *Sim) *audience {
 	a := &audience{t: t, s: s, sent: map[string]int{}, got: map[string]map[string]int{}, at: map[string]time.Duration{}}
-	s.OnEvent = a.hear
+	s.OnBroadcast = a.hear
 	return a
 }
 
@@ -37,28 +47,28 @@ func (a *audience) say(n *Node, channel string, bytes int) {
 	a.at[text] = a.s.Now()
 	payload := make([]byte, max(bytes, len(text)))
 	copy(payload, text)
-	if became := a.s.Broadcast(n, channel, "", payload); became != core.BroadcastQueued {
-		a.t.Fatalf("%v: %s cannot broadcast: %d", a.s.Now(), n.Name, became)
+	if result := a.s.Broadcast(n, channel, "", payload); result != broadcast.Queued {
+		a.t.Fatalf("%v: %s cannot broadcast: %d", a.s.Now(), n.Name, result)
 	}
 }
 
-func (a *audience) hear(n *Node, e *core.Event) {
-	if e.Kind != core.BroadcastDelivered || a.ignored != "" && string(e.Payload) == a.ignored {
+func (a *audience) hear(n *Node, e *broadcast.Delivery) {
+	if e.Missed > 0 || a.ignored != "" && string(e.Payload) == a.ignored {
 		return
 	}
-	var origin string
-	var number int
-	fmt.Sscanf(string(e.Payload), "%s %d ", &origin, &number)
+	origin, rest, _ := strings.Cut(string(e.Payload), " ")
+	digits, _, _ := strings.Cut(rest, " ")
+	number, _ := strconv.Atoi(digits)
 	heard := a.got[n.Name]
 	if heard == nil {
 		heard = map[string]int{}
 		a.got[n.Name] = heard
 	}
-	if origin != e.By || number != heard[origin]+1 {
-		a.t.Errorf("%v: %s hears number %d of %s by %s, and had %d", a.s.Now(), n.Name, number, origin, e.By, heard[origin])
+	if origin != e.From.Name || number != heard[origin]+1 {
+		a.t.Errorf("%v: %s hears number %d of %s by %s, and had %d", a.s.Now(), n.Name, number, origin, e.From.Name, heard[origin])
 	}
 	heard[origin] = number
-	took := a.s.Now() - a.at[fmt.Sprintf("%s %d ", origin, number)]
+	took := a.s.Now() - a.at[string(e.Payload[:len(origin)+len(digits)+2])]
 	a.late = max(a.late, took)
 	a.sum += took
 	a.n++
@@ -76,9 +86,9 @@ func (a *audience) missing() (n int) {
 	return n
 }
 
-func broadcastTotals(s *Sim) (t core.BroadcastStats) {
+func broadcastTotals(s *Sim) (t broadcast.Stats) {
 	for _, n := range s.nodes {
-		b := n.M.BroadcastStats()
+		b := n.B.Stats()
 		t.Sent += b.Sent
 		t.Received += b.Received
 		t.Duplicates += b.Duplicates
@@ -112,33 +122,34 @@ func chatter(a *audience, perSecond int, from, until time.Duration, bytes int) {
 	}
 }
 
-// 64 nodes send 200 broadcasts a second for ten seconds, on a network that loses a tenth of
+// 64 nodes send 200 broadcasts a second for five seconds, on a network that loses a tenth of
 // the packets and duplicates a tenth. Each node receives each one once, in order.
 func TestBroadcastsReachAllOnce(t *testing.T) {
-	for seed := range uint64(2) {
-		s := New(seed)
+	effort.Long(t)
+	for seed := range uint64(effort.Rounds(1, 2)) {
+		s := talking(seed)
 		cluster(s, 64)
 		s.Run(15 * time.Second)
 		a := listen(t, s)
 		s.Net.Loss, s.Net.Duplicate = 0.1, 0.1
-		var most core.BroadcastStats
+		var most broadcast.Stats
 		sent := s.nodes[5].Sent
-		chatter(a, 200, s.Now(), s.Now()+10*time.Second, 200)
-		for range 100 {
+		chatter(a, 200, s.Now(), s.Now()+5*time.Second, 200)
+		for range 50 {
 			s.Run(s.Now() + 100*time.Millisecond)
 			if b := broadcastTotals(s); b.Waiting > most.Waiting {
 				most = b
 			}
 		}
 		during := s.nodes[5].Sent
-		if !s.RunUntil(s.Now()+6*time.Second, func() bool { return a.missing() == 0 }) {
+		if !s.RunUntil(s.Now()+6*time.Second, every(s, 50*time.Millisecond, func() bool { return a.missing() == 0 })) {
 			t.Errorf("seed %d: %d are missing", seed, a.missing())
 		}
 		total := broadcastTotals(s)
 		t.Logf("seed %d: worst %v, mean %v, most waiting per node %d; a node sends %d packets/s, %d KB/s; %+v", seed, a.late, a.sum/time.Duration(a.n),
-			most.Waiting/64, (during.Packets-sent.Packets)/10, (during.PacketBytes-sent.PacketBytes)/10000, total)
-		if a.n != 2000*63 || total.Missed != 0 || total.Shed != 0 {
-			t.Errorf("seed %d: %d delivered, want %d; %+v", seed, a.n, 2000*63, total)
+			most.Waiting/64, (during.Packets-sent.Packets)/5, (during.PacketBytes-sent.PacketBytes)/5000, total)
+		if a.n != 1000*63 || total.Missed != 0 || total.Shed != 0 {
+			t.Errorf("seed %d: %d delivered, want %d; %+v", seed, a.n, 1000*63, total)
 		}
 		s.Run(s.Now() + 30*time.Second)
 		if total = broadcastTotals(s); total.KeptBytes != 0 || total.Waiting != 0 || total.Held != 0 {

@@ -4,11 +4,13 @@ import (
 	"flag"
 	"fmt"
 	"testing"
+
+	"github.com/swim-go/swim/internal/effort"
 )
 
 var (
 	seedFlag  = flag.Int64("seed", -1, "run the seeded tests with this seed alone")
-	seedsFlag = flag.Uint64("seeds", 0, "run the seeded tests with so many seeds, rather than with their own number")
+	seedsFlag = flag.Uint64("seeds", 0, "run the seeded tests with so many seeds, rather than with their usual number")
 )
 
 // eachSeed calls run with the seeds of a test and returns their number.
@@ -34,8 +36,9 @@ func replay(t *testing.T, seed uint64) string {
 // TestChaos runs random clusters through random faults. The command chaos in
 // benchmarks runs any number of seeds.
 func TestChaos(t *testing.T) {
+	effort.Long(t)
 	transitions := 0
-	seeds := eachSeed(60, func(seed uint64) {
+	seeds := eachSeed(uint64(effort.Rounds(12, 60)), func(seed uint64) {
 		n, err := Chaos(seed)
 		if err != nil {
 			t.Fatalf("%v\n%s", err, replay(t, seed))

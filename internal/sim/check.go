@@ -2,7 +2,6 @@ package sim
 
 import (
 	"fmt"
-	"maps"
 	"slices"
 	"time"
 
@@ -127,6 +126,7 @@ func (c *Checker) Event(node string, e *core.Event) {
 		c.failf("%s: a change of %s begins at %+v, where it believed %+v", node, name, e.Before, known)
 	}
 	switch before, after := &e.Before, &e.After; {
+	case e.Private: // it returns to the earlier state before any other change
 	case name == v.self:
 		c.failf("%s changed its belief about itself: %+v to %+v", node, *before, *after)
 	case after.State == 0:
@@ -225,34 +225,83 @@ func (c *Checker) Tables(s *Sim) {
 // and has not left is alive in all tables, any other is failed or left in all tables
 // that have it, and all tables are equal.
 func Disagreement(s *Sim) string {
-	var first map[string]wire.Member
+	var first *Node                 // the first one that was compared
+	var gone map[string]wire.Member // what it believes about those that are not alive
+	alive := 0                      // the number of nodes that run and have not left
+	for _, n := range s.nodes {
+		if n.up && !n.leaving {
+			alive++
+		}
+	}
+	// Most calls come from RunUntil, after each event, and see that the numbers of
+	// live members differ.
+	for _, n := range s.nodes {
+		if n.up && !n.leaving && n.Machine.Len() != alive {
+			if problem := s.misjudged(n); problem != "" {
+				return problem
+			}
+		}
+	}
 	for _, n := range s.nodes {
 		if !n.up || n.leaving {
 			continue
 		}
-		table := make(map[string]wire.Member)
+		knownAlive, knownGone := 0, 0
 		for m := range n.Machine.Members() {
-			table[m.Name] = m
-		}
-		for _, other := range s.nodes {
-			m, known := table[other.Name]
-			alive := other.up && !other.leaving
+			other := s.byName[m.Name]
 			switch {
-			case alive && !known:
-				return fmt.Sprintf("%s does not know %s", n.Name, other.Name)
-			case alive && m != other.Machine.Local():
-				return fmt.Sprintf("%s believes %+v, and %s is %+v", n.Name, m, other.Name, other.Machine.Local())
-			case !alive && m.State == wire.Suspect && n.M != nil && n.M.Isolated():
+			case other != nil && other.up && !other.leaving:
+				if m != other.Machine.Local() {
+					return s.misjudged(n)
+				}
+				knownAlive++
+				continue
+			case m.State == wire.Suspect && n.M != nil && n.M.Isolated():
 				// All others failed at once, which it cannot tell from its own isolation.
-			case !alive && known && protocol.Live(m.State):
-				return fmt.Sprintf("%s believes %+v, which is gone", n.Name, m)
+			case protocol.Live(m.State):
+				return s.misjudged(n)
+			}
+			knownGone++
+			if first == nil || first == n {
+				if gone == nil {
+					gone = make(map[string]wire.Member)
+				}
+				first, gone[m.Name] = n, m
+			} else if gone[m.Name] != m {
+				return fmt.Sprintf("%s believes %+v\nothers believe %+v", n.Name, m, gone[m.Name])
 			}
 		}
 		if first == nil {
-			first = table
+			first = n
 		}
-		if !maps.Equal(first, table) {
-			return fmt.Sprintf("%s believes %v\nothers believe %v", n.Name, table, first)
+		if knownAlive != alive {
+			return s.misjudged(n)
+		}
+		if knownGone != len(gone) {
+			return fmt.Sprintf("%s knows %d members that are gone\nothers believe %v", n.Name, knownGone, gone)
+		}
+	}
+	return ""
+}
+
+// misjudged describes a node about which the table of n is wrong.
+func (s *Sim) misjudged(n *Node) string {
+	for m := range n.Machine.Members() {
+		other := s.byName[m.Name]
+		switch {
+		case other != nil && other.up && !other.leaving:
+			if m != other.Machine.Local() {
+				return fmt.Sprintf("%s believes %+v, and %s is %+v", n.Name, m, other.Name, other.Machine.Local())
+			}
+		case m.State == wire.Suspect && n.M != nil && n.M.Isolated():
+			// All others failed at once, which it cannot tell from its own isolation.
+		case protocol.Live(m.State):
+			return fmt.Sprintf("%s believes %+v, which is gone", n.Name, m)
+		}
+	}
+	for _, other := range s.nodes {
+		if _, known := n.Machine.Member(other.Name); !known && other.up && !other.leaving {
+			return n.Name + " does not know " + other.Name
 		}
 	}
 	return ""

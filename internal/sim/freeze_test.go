@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/effort"
 	"github.com/swim-go/swim/wire"
 )
 
@@ -15,8 +16,9 @@ import (
 // these are lost, and it notices the freeze or not. A frozen member may be declared failed,
 // which it refutes later. A member that never froze may not be declared failed.
 func TestFreezesBuryNobodyElse(t *testing.T) {
+	effort.Long(t)
 	var sum frozenRun
-	seeds := eachSeed(48, func(seed uint64) {
+	seeds := eachSeed(uint64(effort.Rounds(24, 48)), func(seed uint64) {
 		r := freezes(t, seed, core.LAN())
 		if r.wrong != "" {
 			t.Fatalf("%s\n%s", r.wrong, replay(t, seed))

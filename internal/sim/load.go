@@ -13,6 +13,7 @@ type load struct {
 	stream   *stream // nil for a packet
 	life     int     // of the receiver when a stream was used
 	failed   bool    // no message: tells a node that its stream failed
+	refused  bool    // the host refused it
 	path     core.Path
 	msg      wire.Message
 }
@@ -30,8 +31,11 @@ func (s *Sim) newLoad(from, to *Node) *load {
 		l = &load{number: int32(len(s.loads))}
 		s.loads = append(s.loads, l)
 	}
-	l.from, l.to, l.stream, l.failed = from, to, nil, false
+	l.from, l.to, l.stream, l.failed, l.refused = from, to, nil, false, false
 	l.path = core.Path{Addr: from.Addr, Identity: from.Name}
+	if s.Net.Translated {
+		l.path.Addr = from.source
+	}
 	return l
 }
 
@@ -88,16 +92,15 @@ func (s *Sim) hand(l *load) {
 // receive gives a load to the Machine of its receiver.
 func (s *Sim) receive(l *load) {
 	n := l.to
+	s.serving = l.stream
 	if l.failed {
-		s.fail(n, l.stream)
+		s.fail(n, l)
 	} else {
 		s.unpack(l)
 		n.Received.count(&l.msg)
-		n.Machine.Receive(n.clock(s.now), l.path, &l.msg)
 		n.inbox.busy = s.now + s.ReceiveTime
+		s.input(n, l.path, &l.msg)
 	}
-	s.serving = l.stream
-	s.settle(n)
 	s.serving = nil
 	for i := range l.data {
 		l.data[i] = 0xff

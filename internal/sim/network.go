@@ -19,6 +19,9 @@ type Network struct {
 	LossIn, LossOut map[string]float64
 	// Duplicate is the probability that a packet arrives twice.
 	Duplicate float64
+	// Translated gives packets another source address than their sender announces, as
+	// an address translator does, or a transport over connections.
+	Translated bool
 	// Streams says whether the network carries streams too.
 	Streams bool
 	// StreamLoss is the probability that a stream breaks before the request arrives,
@@ -28,6 +31,10 @@ type Network struct {
 	// Machine that opened the stream is told of the failure, as a Node does. At 0
 	// the time is [StreamTime], and the Machine is not told.
 	StreamTime time.Duration
+
+	// DropsPackets and DropsStreams are firewalls: they report whether one drops the
+	// packets, or the streams, between two nodes. nil drops none.
+	DropsPackets, DropsStreams func(from, to string) bool
 
 	blocked map[link]bool
 	group   map[string]int
@@ -90,6 +97,10 @@ func (n *Network) passes(rng *rand.Rand, from, to *Node) bool {
 	return n.LossIn == nil || !hits(rng, n.LossIn[to.Name])
 }
 
+func drops(firewall func(from, to string) bool, from, to *Node) bool {
+	return firewall != nil && firewall(from.Name, to.Name)
+}
+
 func hits(rng *rand.Rand, p float64) bool { return p > 0 && rng.Float64() < p }
 
 // send sends a packet of a node, or holds it if the node is blocked.
@@ -112,7 +123,7 @@ func (s *Sim) forward(from *Node, p *core.Packet) {
 	case p.Stream && s.Net.Streams:
 		s.sendStream(from, to, p)
 		return
-	case to == nil || !s.Net.passes(s.rng, from, to):
+	case to == nil || !s.Net.passes(s.rng, from, to) || drops(s.Net.DropsPackets, from, to):
 		return
 	}
 	copies, delay := 1, s.Net.delay(s.rng)

@@ -2,10 +2,12 @@ package sim
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 	"time"
 
 	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/protocol"
 )
 
 // newsReaches changes the metadata of members one after another, and returns the longest
@@ -50,5 +52,33 @@ func TestNewsReachesAll(t *testing.T) {
 		if worst, late := newsReaches(t, s, 60, 5*time.Second); worst > 8*time.Second || late > 3 {
 			t.Errorf("loss %v: the slowest of 60 changes takes %v, and %d more than a second", loss, worst, late)
 		}
+	}
+}
+
+// If all members change at once, they know that within a few seconds: while more updates
+// wait than a packet holds, gossip does not wait for its interval. No member sends more
+// than its limit for that.
+func TestNewsOfAllAtOnce(t *testing.T) {
+	const size, limit = 100, 128 << 10 // see maxGossipRate in package core
+	s := New(1)
+	cluster(s, size)
+	s.Run(15 * time.Second)
+	began, most := s.now, uint64(0)
+	for _, n := range s.nodes {
+		s.SetMeta(n, n.Name+strings.Repeat("x", 200))
+	}
+	for Disagreement(s) != "" && s.now < began+time.Minute {
+		before := make([]uint64, size)
+		for i, n := range s.nodes {
+			before[i] = n.Sent.BytesByKind[protocol.Gossip]
+		}
+		s.Run(s.now + 500*time.Millisecond)
+		for i, n := range s.nodes {
+			most = max(most, n.Sent.BytesByKind[protocol.Gossip]-before[i])
+		}
+	}
+	t.Logf("known to all after %v, with at most %d bytes a second", s.now-began, 2*most)
+	if s.now-began > 3*time.Second || 2*most > limit*11/10 {
+		t.Errorf("known to all after %v, with %d bytes a second", s.now-began, 2*most)
 	}
 }

@@ -3,6 +3,7 @@ package sim
 import (
 	"time"
 
+	"github.com/swim-go/swim/internal/broadcast"
 	"github.com/swim-go/swim/internal/core"
 	"github.com/swim-go/swim/wire"
 )
@@ -14,20 +15,32 @@ type Node struct {
 	// is a core.Machine, and else nil.
 	Machine Machine
 	M       *core.Machine
+	// B has the broadcasts of the node, or is nil; see Sim.Broadcasts.
+	B *broadcast.Machine
 	// Sent and Received count since the first start of the node.
 	Sent, Received Traffic
 
-	number  int32 // index in Sim.nodes
-	up      bool
-	leaving bool // Leave was called in this life
-	life    int
-	tickAt  time.Duration // of the earliest scheduled tick, or -1
+	number   int32  // index in Sim.nodes
+	source   string // its address for others if the network translates
+	up       bool
+	vanished bool // its host is gone too
+	leaving  bool // Leave was called in this life
+	life     int
+	tickAt   time.Duration // of the earliest scheduled tick, or -1
 
 	stall     stall
 	stalledAt time.Duration
 	slept     time.Duration // left out by the Machine's clock
 	held      []held
 	inbox     inbox
+}
+
+// deadline returns the time of the next timer, by the clock of the Machine.
+func (n *Node) deadline() time.Duration {
+	if n.B == nil {
+		return n.Machine.Deadline()
+	}
+	return min(n.Machine.Deadline(), n.B.Deadline())
 }
 
 // Up reports whether the process runs.

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/effort"
 	"github.com/swim-go/swim/internal/protocol"
 )
 
@@ -31,6 +32,7 @@ func seek(s *Sim, n int, seeds ...string) *Seekers {
 // Two clusters that do not know each other merge, in whichever of them the seeds are.
 // Without seeds they never do.
 func TestSeedsMergeClustersThatNeverMet(t *testing.T) {
+	effort.Long(t)
 	const n = 40
 	for name, test := range map[string]struct {
 		seeds  []string
@@ -70,11 +72,11 @@ func TestWhoIsAloneAsksEverLater(t *testing.T) {
 	s := New(1)
 	k := seek(s, 1, "n0", "b", "c", "d", "e")
 	for _, name := range []string{"b", "c", "d", "e"} {
-		s.Crash(s.Start(name))
+		s.Vanish(s.Start(name))
 	}
 	var rounds []time.Duration
 	s.OnPacket = func(_ *Node, p *core.Packet) {
-		if p.Msg.Kind == protocol.Sync && (len(rounds) == 0 || rounds[len(rounds)-1] != s.Now()) {
+		if p.Msg.Kind == protocol.Sync && p.Stream && (len(rounds) == 0 || rounds[len(rounds)-1] != s.Now()) {
 			rounds = append(rounds, s.Now())
 		}
 	}
@@ -120,6 +122,7 @@ func TestRoundsEndWithTheAnswers(t *testing.T) {
 // In a cluster of any size a few members ask a seed in each interval, and only a seed at
 // whose address they know no live member.
 func TestFewLookAround(t *testing.T) {
+	effort.Long(t)
 	for _, n := range []int{3, 16, 64} {
 		for _, dead := range []bool{true, false} {
 			s := New(uint64(n))

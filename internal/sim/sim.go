@@ -3,11 +3,13 @@ package sim
 import (
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/swim-go/swim/codec"
 	"github.com/swim-go/swim/disseminator"
+	"github.com/swim-go/swim/internal/broadcast"
 	"github.com/swim-go/swim/internal/core"
 	"github.com/swim-go/swim/selector"
 	"github.com/swim-go/swim/wire"
@@ -46,6 +48,11 @@ type Sim struct {
 	Unnoticed bool
 	// ClogsShed is the number of messages lost because a clog was full.
 	ClogsShed uint64
+	// Broadcasts are the limits for the broadcasts of nodes that start from now on.
+	// Without them nodes have none.
+	Broadcasts broadcast.Limits
+	// OnBroadcast, if set, sees every broadcast and gap that a node delivers.
+	OnBroadcast func(n *Node, d *broadcast.Delivery)
 	// OnEvent, if set, sees every event of every Machine.
 	OnEvent func(n *Node, e *core.Event)
 	// OnPacket, if set, sees every packet that is sent.
@@ -62,6 +69,7 @@ type Sim struct {
 	byName map[string]*Node
 	byAddr map[string]*Node
 	shared map[core.Identity]*core.Identity
+	events []core.Event // for a Machine that learns of many members
 	codec  codec.Msgpack
 	buffer []byte // of the message encoded last
 
@@ -110,13 +118,14 @@ func (s *Sim) Start(name string) *Node {
 	if n == nil {
 		n = &Node{number: int32(len(s.nodes)), Name: name, Addr: fmt.Sprintf("10.%d.%d.%d:7946", len(s.nodes)>>16, len(s.nodes)>>8&255, len(s.nodes)&255)}
 		s.nodes = append(s.nodes, n)
-		s.byName[name], s.byAddr[n.Addr] = n, n
+		n.source = "translated " + n.Addr
+		s.byName[name], s.byAddr[n.Addr], s.byAddr[n.source] = n, n, n
 	}
 	if n.up {
 		panic("sim: " + name + " runs already")
 	}
 	n.life++
-	n.up, n.leaving = true, false
+	n.up, n.vanished, n.leaving = true, false, false
 	n.slept, n.stall, n.held = 0, running, nil
 	s.discard(n)
 	n.Machine = s.newMachine(n)
@@ -128,22 +137,29 @@ func (s *Sim) Start(name string) *Node {
 
 func (s *Sim) newMachine(n *Node) Machine {
 	cfg := s.config(n)
+	n.B = nil
 	if s.NewMachine != nil {
 		return s.NewMachine(cfg, s.now)
 	}
-	return core.New(cfg, s.now)
+	if s.Broadcasts.Origins == 0 {
+		return core.New(cfg, s.now)
+	}
+	cfg.Mark = func() uint32 { return n.B.Mark() }
+	n.M = core.New(cfg, s.now)
+	s.withBroadcasts(n, cfg)
+	return n.M
 }
 
 func (s *Sim) config(n *Node) core.Config {
 	cfg := core.Config{
 		Params: s.Params, Name: n.Name, Addr: n.Addr,
-		Epoch:       uint64(s.now) + uint64(n.life),
-		Seed:        s.rng.Uint64(),
-		Selector:    new(selector.RoundRobin),
+		Epoch:    uint64(s.now) + uint64(n.life),
+		Seed:     s.rng.Uint64(),
+		Selector: new(selector.RoundRobin), Neighbours: true,
 		MessageSize: s.codec.Size, UpdateSize: s.codec.UpdateSize,
 		Disseminator: new(disseminator.Piggyback),
 		PacketBytes:  s.PacketBytes, Streams: s.Net.Streams, MaxMembers: maxMembers,
-		Intern: s.intern,
+		Intern: s.intern, EventSpace: s.eventSpace,
 	}
 	if s.NewSelector != nil {
 		cfg.Selector = s.NewSelector()
@@ -152,6 +168,13 @@ func (s *Sim) config(n *Node) core.Config {
 		s.Configure(n, &cfg)
 	}
 	return cfg
+}
+
+// eventSpace returns the same space to all Machines. Each uses its events up before the
+// next one has an input.
+func (s *Sim) eventSpace(n int) []core.Event {
+	s.events = slices.Grow(s.events[:0], n+1) // one more for the end of a join
+	return s.events
 }
 
 func (s *Sim) intern(id core.Identity) *core.Identity {
@@ -167,8 +190,17 @@ func (s *Sim) intern(id core.Identity) *core.Identity {
 	return shared
 }
 
-// Crash stops a process at once.
+// Crash stops a process at once. Its host refuses streams to it.
 func (s *Sim) Crash(n *Node) { n.up = false }
+
+// Vanish stops a process and its host, so that streams to it get no response.
+func (s *Sim) Vanish(n *Node) { n.up, n.vanished = false, true }
+
+// Ended tells n that the process of another node has ended.
+func (s *Sim) Ended(n, other *Node) {
+	n.M.Ended(n.clock(s.now), other.Name, other.M.Local().Epoch)
+	s.settle(n)
+}
 
 // Join exchanges tables between n and the node named seed. It returns the number of
 // the request.
@@ -193,8 +225,7 @@ func (s *Sim) SetMeta(n *Node, meta string) {
 
 // Inject gives a message to n as if it came from an address.
 func (s *Sim) Inject(n *Node, from core.Path, msg *wire.Message) {
-	n.Machine.Receive(n.clock(s.now), from, msg)
-	s.settle(n)
+	s.input(n, from, msg)
 }
 
 // At calls fn at a time, or now if that is past.
@@ -251,12 +282,7 @@ func (s *Sim) tick(n *Node, at time.Duration) {
 	if s.putOff(n); s.timersWait(n) {
 		return
 	}
-	if n.Machine.Deadline() > n.clock(s.now) { // later by now, and no input means no outputs
-		s.arm(n)
-		return
-	}
-	n.Machine.Tick(n.clock(s.now))
-	s.finish(n, true)
+	s.runTimers(n)
 }
 
 // settle uses the outputs of a Machine's last input, once, and schedules its next
@@ -268,6 +294,9 @@ func (s *Sim) finish(n *Node, ticked bool) {
 		s.OnInput(n, ticked)
 	}
 	events, packets := n.Machine.Events(), n.Machine.Packets()
+	for i := range events {
+		s.noteChange(n, &events[i])
+	}
 	if s.OnEvent != nil {
 		for i := range events {
 			s.OnEvent(n, &events[i])
@@ -285,7 +314,7 @@ func (s *Sim) arm(n *Node) {
 	if s.timersWait(n) {
 		return
 	}
-	if at := max(n.wall(n.Machine.Deadline()), s.now); n.tickAt < 0 || at < n.tickAt {
+	if at := max(n.wall(n.deadline()), s.now); n.tickAt < 0 || at < n.tickAt {
 		n.tickAt = at
 		s.due.push(at, tick, n.number)
 	}

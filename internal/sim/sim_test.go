@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/effort"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/wire"
 )
@@ -56,7 +57,7 @@ func TestARunIsDeterminedByItsSeed(t *testing.T) {
 	first := eventful(1, false)
 	// The hash is the same on all computers, also with 32 bits. Each change of the
 	// protocol changes it.
-	if elsewhere := uint64(0x1b74b0ca4bcfb18e); first != elsewhere {
+	if elsewhere := uint64(0x6406be202ebb8c71); first != elsewhere {
 		t.Errorf("seed 1 gave %x, elsewhere %x", first, elsewhere)
 	}
 	if again := eventful(1, false); again != first {
@@ -151,6 +152,7 @@ func TestCrashAndRestart(t *testing.T) {
 // meanwhile and know it already, so joiners announce themselves too. All must know all
 // soon, and not only after the next periodic sync.
 func TestManyJoinAtOnce(t *testing.T) {
+	effort.Long(t)
 	const seeds, n = 10, 64
 	missing := map[time.Duration]int{}
 	for seed := range uint64(seeds) {

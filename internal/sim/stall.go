@@ -62,9 +62,13 @@ func (s *Sim) Release(n *Node) {
 		n.tellBlocked(false)
 	}
 	if was == frozen && n.M != nil && !s.Unnoticed {
-		if due := n.M.Deadline() + n.slept; s.now > due {
-			n.slept += s.now - max(due, n.stalledAt)
+		if due := n.deadline() + n.slept; s.now > due {
+			pause := s.now - max(due, n.stalledAt)
+			n.slept += pause
 			n.M.Resumed(n.clock(s.now))
+			if n.B != nil {
+				n.B.Paused(pause)
+			}
 		}
 	}
 	held := n.held
@@ -81,12 +85,15 @@ func (s *Sim) Release(n *Node) {
 	}
 }
 
-// runTimers runs the timers that became due while a process was stalled or busy.
+// runTimers runs the timers that are due.
 func (s *Sim) runTimers(n *Node) {
-	if n.Machine.Deadline() <= n.clock(s.now) {
+	if n.Machine.Deadline() <= n.clock(s.now) { // otherwise there are no outputs
 		n.Machine.Tick(n.clock(s.now))
 		s.finish(n, true)
-		return
+	}
+	if n.B != nil && n.B.Deadline() <= n.clock(s.now) {
+		n.B.Tick(n.clock(s.now))
+		s.settleBroadcasts(n)
 	}
 	s.arm(n)
 }

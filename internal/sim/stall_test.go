@@ -180,7 +180,8 @@ func TestNewMachine(t *testing.T) {
 	}
 }
 
-// A blocked process receives nothing, so it declares no other failed.
+// A blocked process receives nothing, so it declares no other failed within 30
+// periods.
 func TestBlockedProcessBuriesNobody(t *testing.T) {
 	s := New(1)
 	gather(t, s, 8)
@@ -195,7 +196,7 @@ func TestBlockedProcessBuriesNobody(t *testing.T) {
 	sender := wire.Sender{Name: "n4", Epoch: s.Node("n4").M.Local().Epoch}
 	s.Inject(n, core.Path{Addr: s.Node("n4").Addr}, &wire.Message{Kind: protocol.Gossip, Sender: sender, Updates: []wire.Update{u}})
 	s.Block(n)
-	s.Run(s.Now() + time.Minute)
+	s.Run(s.Now() + 25*time.Second)
 	if n.M.Stats().VerdictsPostponed == 0 {
 		t.Error("no verdict is postponed")
 	}

@@ -34,7 +34,14 @@ func (s *Sim) sendStream(from, to *Node, p *core.Packet) {
 	if s.Net.StreamTime > 0 {
 		s.due.push(s.now+s.Net.StreamTime, expire, s.streams.put(st))
 	}
-	if to == nil || !to.up || hits(s.rng, s.Net.StreamLoss) || !s.Net.connects(to.Name, from.Name) {
+	if to != nil && !to.up && !to.vanished && from.M != nil && s.Net.connects(to.Name, from.Name) && s.Net.connects(from.Name, to.Name) {
+		st.over = true
+		l := s.newLoad(from, from)
+		l.life, l.stream, l.failed, l.refused = st.life, st, true, true
+		s.due.push(s.now+s.Net.delay(s.rng)+s.Net.delay(s.rng), deliver, l.number)
+		return
+	}
+	if to == nil || !to.up || drops(s.Net.DropsStreams, from, to) || hits(s.rng, s.Net.StreamLoss) || !s.Net.connects(to.Name, from.Name) {
 		return
 	}
 	opening, ok := s.insist(openAgain, func() bool { return s.Net.passes(s.rng, from, to) && s.Net.passes(s.rng, to, from) })
@@ -49,7 +56,7 @@ func (s *Sim) sendStream(from, to *Node, p *core.Packet) {
 // that stream is dropped, as by a Node.
 func (s *Sim) answer(from *Node, p *core.Packet) {
 	st := s.serving
-	if st == nil || st.answered || st.from.Addr != p.To {
+	if st == nil || st.answered || st.from != s.byAddr[p.To] {
 		return
 	}
 	st.answered = true
@@ -94,7 +101,7 @@ func (l *load) reached() bool {
 		return false
 	case st.answered: // this is the response
 		st.over = true
-	case st.kind != protocol.Ping && st.kind != protocol.Sync && st.kind != protocol.Fetch && st.kind != protocol.User:
+	case st.kind != protocol.Ping && st.kind != protocol.Sync && st.kind != protocol.Compare && st.kind != protocol.Fetch && st.kind != protocol.User:
 		st.over = true // there is no response
 	}
 	return true
@@ -113,10 +120,21 @@ func (s *Sim) expire(st *stream) {
 }
 
 // fail tells a Machine that its stream failed, as a Node does.
-func (s *Sim) fail(n *Node, st *stream) {
-	if st.kind == protocol.Sync {
-		n.M.Abandon(n.clock(s.now), st.seq)
+func (s *Sim) fail(n *Node, l *load) {
+	st, now := l.stream, n.clock(s.now)
+	switch {
+	case st.life != n.life:
 		return
+	case st.kind == protocol.Fetch:
+		n.B.Unsent(now, st.seq)
+		s.settleBroadcasts(n)
+		return
+	case st.kind == protocol.Sync:
+		n.M.StreamFailed(now, st.seq)
+	case l.refused:
+		n.M.Refused(now, st.seq)
+	default:
+		n.M.Unsent(now, st.seq)
 	}
-	n.M.Unsent(n.clock(s.now), st.seq)
+	s.settle(n)
 }

@@ -79,7 +79,7 @@ func TestStreamsFail(t *testing.T) {
 // Without a StreamTime the node is not told.
 func TestNobodyIsToldWithoutStreamTime(t *testing.T) {
 	s, a, b := pair()
-	s.Crash(b)
+	s.Vanish(b)
 	if answered, failed, _ := asked(s, a, b, 3); answered != 0 || failed != 0 {
 		t.Errorf("%d answered, %d told", answered, failed)
 	}
@@ -89,7 +89,7 @@ func TestNobodyIsToldWithoutStreamTime(t *testing.T) {
 func TestFailedStreamEndsJoin(t *testing.T) {
 	s, a, b := pair()
 	s.Net.StreamTime = StreamTime
-	s.Crash(b)
+	s.Vanish(b)
 	s.Join(a, "b")
 	unanswered := 0
 	s.OnEvent = func(_ *Node, e *core.Event) {

@@ -37,8 +37,9 @@ type Cluster struct {
 }
 
 // Start starts n nodes with the defaults of LAN, which do not know each other
-// yet. With a nil Listen each has a socket on the loopback interface.
-func Start(ctx context.Context, n int, listen Listen) (*Cluster, error) {
+// yet. With a nil Listen each has a socket on the loopback interface. The
+// functions can change the configuration of each.
+func Start(ctx context.Context, n int, listen Listen, configure ...func(*swim.Config)) (*Cluster, error) {
 	c := &Cluster{ours: make(map[string]bool), changed: make(chan struct{}, 1)}
 	watch, stop := context.WithCancel(context.Background())
 	c.stop = stop
@@ -46,7 +47,7 @@ func Start(ctx context.Context, n int, listen Listen) (*Cluster, error) {
 		c.ours[name(i)] = true
 	}
 	for i := range n {
-		node, err := StartNode(ctx, name(i), listen)
+		node, err := StartNode(ctx, name(i), listen, configure...)
 		if err != nil {
 			c.Close()
 			return nil, err
@@ -61,7 +62,7 @@ func name(i int) string { return fmt.Sprintf("node%04d", i) }
 
 // StartNode starts one node outside of any Cluster. Its events and those about
 // it are not counted.
-func StartNode(ctx context.Context, name string, listen Listen) (*swim.Node, error) {
+func StartNode(ctx context.Context, name string, listen Listen, configure ...func(*swim.Config)) (*swim.Node, error) {
 	cfg := swim.Config{Name: name, Bind: "127.0.0.1:0", Logger: slog.New(slog.DiscardHandler)}
 	if listen != nil {
 		var err error
@@ -69,6 +70,9 @@ func StartNode(ctx context.Context, name string, listen Listen) (*swim.Node, err
 			return nil, err
 		}
 		cfg.Bind = ""
+	}
+	for _, f := range configure {
+		f(&cfg)
 	}
 	node, err := swim.Start(cfg)
 	if err != nil && cfg.Transport != nil {

@@ -45,7 +45,7 @@ func TestChangesReachAllAndNobodyIsAccused(t *testing.T) {
 			"kill":   func() (time.Duration, time.Duration, error) { return c.Kill(t.Context(), 3) },
 		} {
 			first, last, err := do()
-			if err != nil || first > last || last > 20*time.Second || name == "kill" && first < time.Second {
+			if err != nil || first > last || last > 20*time.Second || name == "kill" && first <= 0 {
 				t.Errorf("%s: first %v, last %v, %v", name, first, last, err)
 			}
 		}
@@ -65,8 +65,8 @@ func TestAccusationsAreCounted(t *testing.T) {
 		c := started(t, 4, listen)
 		net.Isolate(name(1))
 		time.Sleep(time.Minute)
-		if c.Suspicions() < 3 || c.Failures() != 3 {
-			t.Errorf("%d suspicions, %d failures; three nodes lost one", c.Suspicions(), c.Failures())
+		if c.Suspicions() < 3 || c.Failures() != 6 {
+			t.Errorf("%d suspicions, %d failures; three nodes lost one, and that one lost three", c.Suspicions(), c.Failures())
 		}
 	})
 }

@@ -58,7 +58,7 @@ func newSwimExchange(v variant, t traffic) (_ task, err error) {
 		config.Disseminator = new(endless)
 	}
 	x.envelope = envelope.New("", sealer)
-	x.port.out = func([]byte) { x.answers <- struct{}{} }
+	x.port.out, x.port.prompt = func([]byte) { x.answers <- struct{}{} }, true
 	if x.node, err = swim.Start(config); err != nil {
 		return nil, err
 	}

@@ -19,6 +19,8 @@ type swimPort struct {
 	streams chan net.Conn
 	// out is called with each packet that leaves, and must not retain it.
 	out func(p []byte)
+	// prompt reports that out never waits for another node.
+	prompt bool
 	// dial opens a stream to any address.
 	dial   func() net.Conn
 	closed chan struct{}
@@ -48,6 +50,9 @@ func (p *swimPort) ReadPacket(b []byte) (int, string, error) {
 		return 0, "", net.ErrClosed
 	}
 }
+
+// Prompt lets the node send packets as with its own transports.
+func (p *swimPort) Prompt() bool { return p.prompt }
 
 func (p *swimPort) WritePacket(b []byte, _ string) error {
 	p.out(b)

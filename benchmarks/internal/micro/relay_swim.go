@@ -28,7 +28,7 @@ func newSwimRelay(kind news, members int) (relay, error) {
 		port: newSwimPort("10.0.0.1:7946"), kind: kind, members: members,
 		plain: envelope.New("", nil), over: time.After(2 * patience),
 	}
-	r.port.out = r.count
+	r.port.out, r.port.prompt = r.count, true
 	config := quietSwim(r.port)
 	config.Timing.GossipInterval = 0 // the default
 	var err error
@@ -54,7 +54,9 @@ func (r *swimRelay) count(packet []byte) {
 	if err != nil {
 		return
 	}
-	r.news.Add(int64(len(r.left.Broadcasts)))
+	if r.left.Kind == protocol.Broadcast {
+		r.news.Add(int64(len(r.left.Broadcasts)))
+	}
 	claims := int64(0)
 	for i := range r.left.Updates {
 		if r.left.Updates[i].Incarnation > firstIncarnation {
@@ -75,6 +77,9 @@ func (r *swimRelay) feed(i int) error {
 	m := &r.incoming
 	m.Reset()
 	m.Kind, m.Sender = protocol.Gossip, wire.Sender{Name: claimAbout(0).name, Epoch: birth, Incarnation: firstIncarnation}
+	if r.kind == userBroadcasts {
+		m.Kind = protocol.Broadcast
+	}
 	for j := range newsPerPacket {
 		k := i*newsPerPacket + j
 		switch r.kind {

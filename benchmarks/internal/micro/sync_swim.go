@@ -61,17 +61,16 @@ func newSwimPair(members int) (pair, error) {
 		other := p.ports[1-i]
 		port.out = func(packet []byte) {
 			if i == 0 && kindOf(packet) == protocol.Compare {
-				p.first.Store(0)
-				select {
-				case p.compared <- struct{}{}:
-				default:
-				}
+				p.compares()
 			}
 			p.passes(len(packet))
 			// The node reuses the buffer of packet after this call.
 			_ = other.push(append([]byte(nil), packet...), port.addr, nil)
 		}
 		port.dial = func() net.Conn {
+			if i == 0 { // a periodic comparison begins with a stream
+				p.compares()
+			}
 			x, y := p.link()
 			other.streams <- y
 			return x
@@ -96,6 +95,15 @@ func newSwimPair(members int) (pair, error) {
 		return nil, err
 	}
 	return p, nil
+}
+
+// compares notes that the first node begins a comparison.
+func (p *swimPair) compares() {
+	p.first.Store(0)
+	select {
+	case p.compared <- struct{}{}:
+	default:
+	}
 }
 
 // introduce tells the first node of all members, by the second.

@@ -9,9 +9,10 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/hashicorp/go-metrics"
 	"github.com/hashicorp/memberlist"
 )
+
+const memberlistModule = "github.com/hashicorp/memberlist"
 
 // Memberlist is github.com/hashicorp/memberlist with its DefaultLANConfig, and its
 // log discarded.
@@ -24,7 +25,7 @@ type Memberlist struct {
 
 // Name implements Library.
 func (l *Memberlist) Name() string {
-	return named("memberlist", "github.com/hashicorp/memberlist", l.Variant)
+	return named("memberlist", memberlistModule, l.Variant)
 }
 
 // Start implements Library.
@@ -184,34 +185,3 @@ func (b broadcast) Invalidates(memberlist.Broadcast) bool { return false }
 func (b broadcast) Message() []byte                       { return b }
 func (b broadcast) Finished()                             {}
 func (b broadcast) UniqueBroadcast()                      {}
-
-// sink counts the metrics of memberlist.
-type sink struct {
-	metrics.BlackholeSink
-	packets, bytes, suspicions atomic.Uint64
-}
-
-var (
-	counted   sink
-	listening = sync.OnceValue(func() error {
-		_, err := metrics.NewGlobal(&metrics.Config{FilterDefault: true}, &counted)
-		return err
-	})
-)
-
-// IncrCounterWithLabels is the only method that memberlist calls for these
-// metrics.
-func (s *sink) IncrCounterWithLabels(key []string, by float32, _ []metrics.Label) {
-	if len(key) != 3 {
-		return
-	}
-	switch {
-	case key[1] == "udp" && key[2] == "sent":
-		s.packets.Add(1)
-		s.bytes.Add(uint64(by))
-	case key[1] == "tcp" && key[2] == "sent":
-		s.bytes.Add(uint64(by))
-	case key[1] == "msg" && key[2] == "suspect":
-		s.suspicions.Add(1)
-	}
-}

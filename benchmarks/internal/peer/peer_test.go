@@ -20,6 +20,7 @@ func setUps() map[string]peer.Library {
 		"memberlist":          new(peer.Memberlist),
 		"memberlist, AES-GCM": &peer.Memberlist{Encrypted: true},
 		"memberlist, plain":   &peer.Memberlist{Uncompressed: true},
+		"overswim":            new(peer.OverSwim),
 	}
 }
 
@@ -94,8 +95,8 @@ func TestJoinsAreCounted(t *testing.T) {
 	}
 }
 
-// All others suspect a killed node and declare it gone, and this does not count
-// as false.
+// All others declare a killed node gone, and this does not count as false. With
+// memberlist they suspect it before. Swim sees the end of its streams.
 func TestKillsAreSeen(t *testing.T) {
 	const n = 3
 	for _, l := range []peer.Library{new(peer.Swim), new(peer.Memberlist)} {
@@ -106,7 +107,8 @@ func TestKillsAreSeen(t *testing.T) {
 			if err != nil || a.Missing != 0 || len(a.Took) != n-1 {
 				t.Fatalf("%+v, %v", a, err)
 			}
-			if got := l.Count(c.Nodes).Suspicions - before; got < n-1 {
+			_, watches := l.(*peer.Swim)
+			if got := l.Count(c.Nodes).Suspicions - before; got < n-1 && !watches {
 				t.Errorf("%d suspicions, want one of each other", got)
 			}
 			if c.Failures() != 0 {

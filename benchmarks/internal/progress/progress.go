@@ -19,8 +19,9 @@ const (
 	// interval is the time between two updates. Work that ends before the first
 	// prints nothing.
 	interval = time.Second
-	// Outside of a terminal, a new line is printed after logInterval, or after
-	// nameInterval if the name of the work has changed.
+	// Outside of a terminal, a new line is printed after logInterval, or a tenth
+	// of the time so far if that is longer, or after nameInterval if the name of
+	// the work has changed.
 	logInterval  = 30 * time.Second
 	nameInterval = 5 * time.Second
 	// columns is the maximum length of the line on a terminal. A line that
@@ -177,7 +178,7 @@ func (l *Line) show(now time.Time) {
 		_, _ = l.out.Write(text[:end])
 		l.print(blank[:max(l.shown-length, 0)]) // over the rest of a longer line
 		l.shown = length
-	case silence >= logInterval, silence >= nameInterval && l.logged != l.name:
+	case silence >= max(logInterval, now.Sub(l.began)/10), silence >= nameInterval && l.logged != l.name:
 		_, _ = l.out.Write(append(l.text(now), '\n'))
 		l.logged, l.at = l.name, now
 	}

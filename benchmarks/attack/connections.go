@@ -1,0 +1,124 @@
+package main
+
+import (
+	"context"
+	"encoding/binary"
+	"fmt"
+	"net"
+	"sync"
+	"time"
+
+	"github.com/swim-go/swim"
+	"github.com/swim-go/swim/benchmarks/internal/authority"
+	"github.com/swim-go/swim/benchmarks/internal/cluster"
+	"github.com/swim-go/swim/security"
+	"github.com/swim-go/swim/transport"
+)
+
+const (
+	// hosts is the number of addresses that an attacker has, in addition to
+	// those of the victim and of honest nodes.
+	hosts = 4
+	// limitBytes is the default of Limits.StreamBytes. The attacker sends
+	// unopenedBytes at a time, so that a frame takes almost as long as a
+	// stream may.
+	limitBytes    = 16 << 20
+	unopenedBytes = 64 << 10
+	unopenedPause = 25 * time.Millisecond
+	// unopenedStreams is the number of such frames at a time.
+	unopenedStreams = 64
+	// reopen is the time after which a connection that was closed is replaced.
+	reopen = time.Second
+)
+
+// network returns the transports and further settings of a cluster.
+type network func() (cluster.Listen, func(*swim.Config), error)
+
+// overTCP is a cluster with transport.TCP.
+func overTCP() (cluster.Listen, func(*swim.Config), error) {
+	return func(string) (swim.Transport, error) {
+		return transport.ListenTCP(transport.TCPConfig{Bind: "127.0.0.1:0"})
+	}, nil, nil
+}
+
+// overTLS is a cluster with transport.TLS.
+func overTLS() (cluster.Listen, func(*swim.Config), error) {
+	a, err := authority.New()
+	return func(name string) (swim.Transport, error) {
+		c, err := a.Config(name)
+		if err != nil {
+			return nil, err
+		}
+		return transport.ListenTLS(transport.TLSConfig{TCPConfig: transport.TCPConfig{Bind: "127.0.0.1:0"}, TLS: c})
+	}, nil, err
+}
+
+// sealedNodes is a cluster with the default transport and a Sealer.
+func sealedNodes() (cluster.Listen, func(*swim.Config), error) {
+	key := security.GenerateKey()
+	return nil, func(c *swim.Config) { c.Sealer = security.NewSealer(security.NewKeyring(key)) }, nil
+}
+
+// silentConnections keeps plan.streams connections open that send nothing, from
+// a few hosts, and replaces those that are closed.
+func silentConnections(ctx context.Context, p *plan, v *victim) error {
+	return v.holders(ctx, p.streams, func(i int) {
+		if conn, end := v.dialFrom(ctx, i%hosts); conn != nil {
+			defer end()
+			_, _ = conn.Read(make([]byte, 1))
+		}
+	})
+}
+
+// unopenedFrames sends frames that are one byte short of the largest and do not
+// open. Half of them are never complete.
+func unopenedFrames(ctx context.Context, _ *plan, v *victim) error {
+	noise := make([]byte, unopenedBytes)
+	return v.holders(ctx, unopenedStreams, func(i int) {
+		conn, end := v.dialFrom(ctx, i%hosts)
+		if conn == nil {
+			return
+		}
+		defer end()
+		_, err := conn.Write(binary.BigEndian.AppendUint32(nil, limitBytes-1))
+		for left := limitBytes - 1 - i/hosts%2; left > 0 && err == nil; left -= len(noise) {
+			_, err = conn.Write(noise[:min(left, len(noise))])
+			rest(ctx, unopenedPause)
+		}
+		if err == nil {
+			_, _ = conn.Read(make([]byte, 1))
+		}
+	})
+}
+
+// holders calls hold in n goroutines, again and again, until ctx ends.
+func (v *victim) holders(ctx context.Context, n int, hold func(i int)) error {
+	var all sync.WaitGroup
+	for i := range n {
+		all.Go(func() {
+			v.own.Add(1)
+			defer v.own.Add(-1)
+			for ctx.Err() == nil {
+				hold(i)
+				rest(ctx, reopen)
+			}
+		})
+	}
+	all.Wait()
+	return nil
+}
+
+// dialFrom opens a connection from one of the attacker's hosts. It returns nil
+// if that fails. Systems other than Linux have one host on loopback.
+func (v *victim) dialFrom(ctx context.Context, host int) (conn net.Conn, end func()) {
+	dialer := net.Dialer{LocalAddr: &net.TCPAddr{IP: net.ParseIP(fmt.Sprintf("127.0.1.%d", 1+host))}}
+	conn, err := dialer.DialContext(ctx, "tcp", v.addr)
+	if err != nil {
+		if conn, err = new(net.Dialer).DialContext(ctx, "tcp", v.addr); err != nil {
+			return nil, nil
+		}
+	}
+	v.did.Add(1)
+	stop := context.AfterFunc(ctx, func() { _ = conn.Close() })
+	return conn, func() { stop(); _ = conn.Close() }
+}

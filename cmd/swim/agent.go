@@ -1,0 +1,188 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net"
+	"net/http"
+	"os"
+	"os/signal"
+	"path/filepath"
+	"runtime/debug"
+	"syscall"
+	"time"
+
+	"github.com/swim-go/swim"
+	"github.com/swim-go/swim/ops/status"
+	"github.com/swim-go/swim/query"
+	"github.com/swim-go/swim/security"
+	"github.com/swim-go/swim/seeds"
+	"github.com/swim-go/swim/tags"
+)
+
+const (
+	// leaveTime is the maximum time for the departure. Leave needs up to 5
+	// seconds.
+	leaveTime = 6 * time.Second
+	// headerTime is the maximum time for the head of an HTTP request.
+	headerTime = 5 * time.Second
+)
+
+func agentCommand(c *call) func(context.Context, []string) error {
+	o := newOptions(c.flags)
+	return func(ctx context.Context, args []string) error {
+		if err := want(args, 0, 0, "agent [flags]"); err != nil {
+			return err
+		}
+		if err := o.load(c.flags); err != nil {
+			return err
+		}
+		ctx, stop := signal.NotifyContext(ctx, syscall.SIGTERM)
+		defer stop()
+		return runAgent(ctx, c, o)
+	}
+}
+
+// agent is a running member with its sockets.
+type agent struct {
+	options *options
+	log     *slog.Logger
+	node    *swim.Node
+	status  *status.Status
+	keys    *security.Keyring
+	hook    *hook
+}
+
+func runAgent(ctx context.Context, c *call, o *options) error {
+	a := &agent{options: o, log: o.logger()}
+	slog.SetDefault(a.log)
+	cfg, err := o.config(a.log)
+	if err != nil {
+		return err
+	}
+	details := status.Options{Version: version(), KeyFile: o.keyFile}
+	if o.keyFile != "" {
+		if a.keys, err = security.LoadKeyring(o.keyFile); err != nil {
+			return err
+		}
+		sealer := security.NewSealer(a.keys)
+		cfg.Sealer, details.Keys, details.Sealer = sealer, a.keys, sealer
+	}
+	// Before the node: a second agent must not join and fail afterwards.
+	control, err := listenSocket(socketPath(c.socket, func(path string) bool { return fileExists(filepath.Dir(path)) }))
+	if err != nil {
+		return err
+	}
+	defer func() { _ = control.Close() }()
+	a.hook = newHook(o.onEvent, a.log)
+	queries := query.New(swim.DelegateFuncs{Event: a.hook.note})
+	cfg.Delegate = queries.Delegate()
+	if a.node, err = swim.Start(cfg); err != nil {
+		return err
+	}
+	defer func() { _ = a.node.Close() }()
+	a.status = status.New(a.node, queries, details)
+	go a.hook.run(a.node.Done())
+	if o.lan {
+		go a.answerLAN(ctx)
+	}
+	if err := a.serve(control); err != nil {
+		return err
+	}
+	a.log.Info("agent started", "name", a.node.Local().Name, "addr", a.node.Local().Addr, "socket", control.Addr().String())
+	return a.wait(ctx)
+}
+
+// serve serves the socket for control, and the one for reading if there is one.
+func (a *agent) serve(control net.Listener) error {
+	serve := func(l net.Listener, h http.Handler) {
+		server := &http.Server{Handler: h, ReadHeaderTimeout: headerTime}
+		if err := server.Serve(l); err != nil && !errors.Is(err, net.ErrClosed) {
+			a.log.Error("serving HTTP failed", "addr", l.Addr().String(), "error", err)
+		}
+	}
+	if a.options.http != "" {
+		l, err := net.Listen("tcp", a.options.http)
+		if err != nil {
+			return fmt.Errorf("swim: -http: %w", err)
+		}
+		a.log.Info("serving the status page", "addr", l.Addr().String())
+		go serve(l, a.status.Handler())
+	}
+	go serve(control, a.status.Control())
+	return nil
+}
+
+// answerLAN lets others on the local network find this node.
+func (a *agent) answerLAN(ctx context.Context) {
+	if err := seeds.AnswerLAN(ctx, a.options.cluster, func() string { return a.node.Local().Addr }); err != nil {
+		a.log.Warn("others cannot find this node by -seeds lan", "error", err)
+	}
+}
+
+// wait runs until a signal, the end of ctx or the node's end.
+func (a *agent) wait(ctx context.Context) error {
+	hangups := make(chan os.Signal, 1)
+	signal.Notify(hangups, syscall.SIGHUP)
+	defer signal.Stop(hangups)
+	service := findSystemd()
+	service.send("READY=1\nSTATUS=" + summary(a.node))
+	tick := time.NewTicker(service.interval())
+	defer tick.Stop()
+	for {
+		select {
+		case <-hangups:
+			a.reload()
+		case <-tick.C:
+			a.node.Stats() // waits for the node, so a node that hangs is not reported as alive
+			service.send("WATCHDOG=1\nSTATUS=" + summary(a.node))
+		case <-a.node.Done():
+			return a.node.Err()
+		case <-ctx.Done():
+			service.send("STOPPING=1")
+			leaving, cancel := context.WithTimeout(context.Background(), leaveTime)
+			defer cancel()
+			if err := a.node.Leave(leaving); err != nil && !errors.Is(err, swim.ErrClosed) {
+				a.log.Warn("leaving failed", "error", err)
+			}
+			return nil
+		}
+	}
+}
+
+// reload reads the keys and the tags again.
+func (a *agent) reload() {
+	if a.keys != nil {
+		if err := a.keys.Reload(a.options.keyFile); err != nil {
+			a.log.Error("the keys were not changed", "error", err)
+		}
+	}
+	set, err := a.options.reloadTags()
+	if err == nil {
+		err = a.node.SetMeta(tags.Encode(set))
+	}
+	if err != nil {
+		a.log.Error("the tags were not changed", "error", err)
+		return
+	}
+	a.log.Info("reloaded keys and tags")
+}
+
+func summary(n *swim.Node) string {
+	s := n.Stats()
+	text := fmt.Sprintf("%d alive, %d suspect, %d failed", s.Alive, s.Suspect, s.Failed)
+	if s.Isolated {
+		text += "; isolated"
+	}
+	return text
+}
+
+func version() string {
+	info, ok := debug.ReadBuildInfo()
+	if !ok {
+		return ""
+	}
+	return info.Main.Version
+}

@@ -1,0 +1,214 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/swim-go/swim/internal/control"
+	"github.com/swim-go/swim/ops/status"
+)
+
+func doctorCommand(c *call) func(context.Context, []string) error {
+	wait := c.flags.Duration("wait", 3*time.Second, "maximum `time` to wait for the members; a stopped one needs all of it")
+	return func(ctx context.Context, args []string) error {
+		if err := want(args, 0, 0, "doctor"); err != nil {
+			return err
+		}
+		c.timeout = max(c.timeout, 5**wait) // the agent asks up to three times
+		var r status.Report
+		if err := c.ask(ctx, "/v1/examine?wait="+wait.String(), nil, &r); err != nil {
+			return err
+		}
+		if c.json {
+			if err := c.print(&r); err != nil {
+				return err
+			}
+		} else {
+			c.printf("%s\n", r.Summary)
+			var lines []string
+			for _, f := range r.Findings {
+				lines = append(lines, "  "+f.Kind+"\t"+f.Text, "  \t  "+f.Next)
+			}
+			c.printTable(lines)
+		}
+		if !r.OK() {
+			return errNo
+		}
+		return nil
+	}
+}
+
+func joinCommand(c *call) func(context.Context, []string) error {
+	return func(ctx context.Context, args []string) error {
+		if err := want(args, 1, -1, "join ADDRESS..."); err != nil {
+			return err
+		}
+		return c.do(ctx, "/v1/join", control.Join{Seeds: args})
+	}
+}
+
+func leaveCommand(c *call) func(context.Context, []string) error {
+	return func(ctx context.Context, args []string) error {
+		if err := want(args, 0, 0, "leave"); err != nil {
+			return err
+		}
+		return c.do(ctx, "/v1/leave", struct{}{})
+	}
+}
+
+// do sends a request with an empty response.
+func (c *call) do(ctx context.Context, path string, body any) error {
+	var nothing struct{}
+	if err := c.ask(ctx, path, body, &nothing); err != nil || !c.json {
+		return err
+	}
+	return c.print(nothing)
+}
+
+func pingCommand(c *call) func(context.Context, []string) error {
+	count := c.flags.Int("n", 5, "`number` of pings")
+	return func(ctx context.Context, args []string) error {
+		if err := want(args, 1, 1, "ping NAME"); err != nil {
+			return err
+		}
+		lost := 0
+		for i := range *count {
+			if i > 0 {
+				select {
+				case <-time.After(200 * time.Millisecond):
+				case <-ctx.Done():
+					return errNo
+				}
+			}
+			var response control.Pong
+			switch err := c.ask(ctx, "/v1/ping", control.Ping{Name: args[0]}, &response); {
+			case err != nil && strings.Contains(err.Error(), "ping"): // a lost one
+				lost++
+				c.printf("%v\n", err)
+			case err != nil:
+				return err
+			case c.json:
+				_ = c.print(response)
+			default:
+				c.printf("%s answered after %s\n", args[0], milliseconds(response.RTT))
+			}
+		}
+		if lost > 0 {
+			c.printf("%d of %d pings were lost\n", lost, *count)
+			return errNo
+		}
+		return nil
+	}
+}
+
+func rttCommand(c *call) func(context.Context, []string) error {
+	return func(ctx context.Context, args []string) error {
+		if err := want(args, 1, 2, "rtt [FROM] TO"); err != nil {
+			return err
+		}
+		var r status.Report
+		if err := c.ask(ctx, "/v1/cluster", nil, &r); err != nil {
+			return err
+		}
+		from, to := r.By, args[len(args)-1]
+		if len(args) == 2 {
+			from = args[0]
+		}
+		for _, v := range r.Views {
+			for _, p := range v.Peers {
+				if v.Name != from || p.Name != to {
+					continue
+				}
+				if c.json {
+					return c.print(p)
+				}
+				c.printf("%s measured %s to %s; %d of the last %d probes were answered directly\n", from, milliseconds(p.RTT), to, p.Direct, p.Probed)
+				return nil
+			}
+		}
+		return fmt.Errorf("swim: %s has not measured the round trip to %s; ping it: swim ping %s", from, to, to)
+	}
+}
+
+func tagsCommand(c *call) func(context.Context, []string) error {
+	set := make(pairs)
+	c.flags.Var(set, "set", "set this tag, as `key=value`; can be given more than once")
+	c.flags.Func("delete", "delete the tag with this `key`; can be given more than once", func(key string) error {
+		set[key] = ""
+		return nil
+	})
+	return func(ctx context.Context, args []string) error {
+		if err := want(args, 0, 0, "tags [-set key=value] [-delete key]"); err != nil {
+			return err
+		}
+		now := make(map[string]string)
+		if err := c.ask(ctx, "/v1/tags", control.Tags{Set: set}, &now); err != nil {
+			return err
+		}
+		if c.json {
+			return c.print(now)
+		}
+		for _, key := range slices.Sorted(maps.Keys(now)) {
+			c.printf("%s=%s\n", key, now[key])
+		}
+		return nil
+	}
+}
+
+func queryCommand(c *call) func(context.Context, []string) error {
+	to := c.flags.String("to", "", "ask only these `members`, with commas between")
+	tagged := make(pairs)
+	c.flags.Var(tagged, "tag", "ask only members with this tag, as `key=value`")
+	return func(ctx context.Context, args []string) error {
+		if err := want(args, 1, 2, "query NAME [PAYLOAD]"); err != nil {
+			return err
+		}
+		request := control.Query{Name: args[0], Timeout: c.timeout}
+		if len(args) == 2 {
+			var err error
+			if request.Payload, err = payload(args[1]); err != nil {
+				return err
+			}
+		}
+		if *to != "" {
+			request.To = strings.Split(*to, ",")
+		}
+		for key, value := range tagged {
+			request.Tags = append(request.Tags, key, value)
+		}
+		failed := false
+		err := stream(ctx, c, "/v1/query", request, func(a *control.Answer) error {
+			failed = failed || a.Error != ""
+			switch {
+			case c.json:
+				return c.print(a)
+			case a.Error != "":
+				c.printf("%s: %s\n", a.From, a.Error)
+			default:
+				c.printf("%s: %s\n", a.From, pretty(a.Payload))
+			}
+			return nil
+		})
+		if err == nil && failed {
+			err = errNo
+		}
+		return err
+	}
+}
+
+func broadcastCommand(c *call) func(context.Context, []string) error {
+	return func(ctx context.Context, args []string) error {
+		if err := want(args, 2, 2, "broadcast CHANNEL PAYLOAD"); err != nil {
+			return err
+		}
+		content, err := payload(args[1])
+		if err != nil {
+			return err
+		}
+		return c.do(ctx, "/v1/broadcast", control.Broadcast{Channel: args[0], Payload: content})
+	}
+}

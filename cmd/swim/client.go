@@ -1,0 +1,158 @@
+package main
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"os"
+	"path/filepath"
+	"strings"
+	"text/tabwriter"
+	"unicode"
+)
+
+// systemSocket is the socket of an agent that runs as a service.
+const systemSocket = "/run/swim/swim.sock"
+
+// socketPath returns the path of the socket. exists chooses between the places
+// without a flag.
+func socketPath(fromFlag string, exists func(path string) bool) string {
+	if path := cmp.Or(fromFlag, os.Getenv("SWIM_SOCKET")); path != "" {
+		return path
+	}
+	own := ""
+	if folder := os.Getenv("XDG_RUNTIME_DIR"); folder != "" {
+		own = filepath.Join(folder, "swim.sock")
+	}
+	if own != "" && !exists(systemSocket) {
+		return own
+	}
+	return systemSocket
+}
+
+func fileExists(path string) bool {
+	_, err := os.Stat(path)
+	return err == nil
+}
+
+// connect returns a client of the agent's socket.
+func (c *call) connect() *http.Client {
+	path := socketPath(c.socket, fileExists)
+	return &http.Client{Transport: &http.Transport{
+		DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
+			conn, err := new(net.Dialer).DialContext(ctx, "unix", path)
+			if err != nil {
+				return nil, fmt.Errorf("%w: %w; start one with \"swim agent\", or name its socket with -socket", errNoAgent, err)
+			}
+			return conn, nil
+		},
+	}}
+}
+
+// send sends a request and returns the body of the response. A request without
+// a body only reads.
+func (c *call) send(ctx context.Context, path string, body any) (io.ReadCloser, error) {
+	method, content := http.MethodGet, []byte(nil)
+	if body != nil {
+		var err error
+		if content, err = json.Marshal(body); err != nil {
+			return nil, err
+		}
+		method = http.MethodPost
+	}
+	request, err := http.NewRequestWithContext(ctx, method, "http://agent"+path, bytes.NewReader(content))
+	if err != nil {
+		return nil, err
+	}
+	response, err := c.connect().Do(request)
+	if err != nil {
+		if errors.Is(err, errNoAgent) {
+			err = errors.Unwrap(err) // without the address that is none
+		}
+		if ctx.Err() != nil {
+			err = fmt.Errorf("swim: the agent did not answer in time: %w", ctx.Err())
+		}
+		return nil, err
+	}
+	if response.StatusCode != http.StatusOK {
+		defer func() { _ = response.Body.Close() }()
+		var failure struct{ Error string }
+		if text, _ := io.ReadAll(io.LimitReader(response.Body, 1<<20)); json.Unmarshal(text, &failure) != nil || failure.Error == "" {
+			failure.Error = response.Status + ": " + strings.TrimSpace(string(text))
+		}
+		return nil, errors.New(withPrefix(failure.Error))
+	}
+	return response.Body, nil
+}
+
+func withPrefix(text string) string { return "swim: " + strings.TrimPrefix(text, "swim: ") }
+
+// ask sends a request with one response, and reads that into value.
+func (c *call) ask(ctx context.Context, path string, body, value any) error {
+	ctx, cancel := context.WithTimeout(ctx, c.timeout)
+	defer cancel()
+	response, err := c.send(ctx, path, body)
+	if err != nil {
+		return err
+	}
+	defer func() { _ = response.Close() }()
+	if err := json.NewDecoder(response).Decode(value); err != nil {
+		return fmt.Errorf("swim: the agent's answer cannot be read: %w", err)
+	}
+	return nil
+}
+
+// stream sends a request with a response of many lines, and calls each with
+// them. It ends without an error when the agent does, or ctx.
+func stream[T any](ctx context.Context, c *call, path string, body any, each func(*T) error) error {
+	response, err := c.send(ctx, path, body)
+	if err != nil {
+		return err
+	}
+	defer func() { _ = response.Close() }()
+	for lines := json.NewDecoder(response); ; {
+		value := new(T)
+		switch err := lines.Decode(value); {
+		case errors.Is(err, io.EOF) || ctx.Err() != nil:
+			return nil
+		case err != nil:
+			return fmt.Errorf("swim: the agent's answer ended early: %w", err)
+		}
+		if err := each(value); err != nil {
+			return err
+		}
+	}
+}
+
+// print prints a value as JSON.
+func (c *call) print(value any) error { return json.NewEncoder(c.out).Encode(value) }
+
+// printf prints text. Any member can announce any name, tag or answer, so
+// control characters are replaced: they could change the rest of the screen.
+func (c *call) printf(format string, args ...any) {
+	_, _ = io.WriteString(c.out, strings.Map(visible, fmt.Sprintf(format, args...)))
+}
+
+func visible(r rune) rune {
+	if r == '\n' || r == '\t' || !unicode.IsControl(r) {
+		return r
+	}
+	return unicode.ReplacementChar
+}
+
+// printTable prints lines whose cells are separated by tabs.
+func (c *call) printTable(lines []string) {
+	var text strings.Builder
+	table := tabwriter.NewWriter(&text, 0, 0, 2, ' ', 0)
+	for _, line := range lines {
+		_, _ = fmt.Fprintln(table, strings.Map(visible, line)) // a Builder takes everything
+	}
+	_ = table.Flush()
+	_, _ = io.WriteString(c.out, text.String())
+}

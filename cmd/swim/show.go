@@ -1,0 +1,214 @@
+package main
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"fmt"
+	"io"
+	"os"
+	"path"
+	"slices"
+	"strings"
+	"text/template"
+	"time"
+
+	"github.com/swim-go/swim"
+	"github.com/swim-go/swim/internal/control"
+	"github.com/swim-go/swim/ops/status"
+	"github.com/swim-go/swim/tags"
+)
+
+func statusCommand(c *call) func(context.Context, []string) error {
+	return func(ctx context.Context, args []string) error {
+		if err := want(args, 0, 0, "status"); err != nil {
+			return err
+		}
+		var info status.View
+		if err := c.ask(ctx, "/v1/info", nil, &info); err != nil {
+			return err
+		}
+		var report status.Report
+		if err := c.ask(ctx, "/v1/cluster", nil, &report); err != nil {
+			return err
+		}
+		if c.json {
+			return c.print(struct {
+				Info   *status.View   `json:"info"`
+				Report *status.Report `json:"report"`
+			}{&info, &report})
+		}
+		c.printStatus(&info, &report)
+		return nil
+	}
+}
+
+func (c *call) printStatus(v *status.View, r *status.Report) {
+	addr := ""
+	for _, m := range r.Members {
+		if m.Name == v.Name {
+			addr = " at " + m.Addr
+		}
+	}
+	c.printf("%s%s, up %s\n", v.Name, addr, age(v.Now.Sub(v.Started)))
+	c.printf("members  %d alive, %d suspect, %d failed, %d left\n", v.Alive, v.Suspect, v.Failed, v.Left)
+	health := "good"
+	switch {
+	case v.Isolated:
+		health = "isolated: nothing arrives from other members"
+	case v.Delayed:
+		health = "declared failed repeatedly, and waits before it returns"
+	case v.Health > 0:
+		health = fmt.Sprintf("%d of 8: responses to its probes are late or lost", v.Health)
+	}
+	c.printf("health   %s\n", health)
+	if len(v.Keys) > 0 {
+		c.printf("keys     %s; %s\n", strings.Join(v.Keys, " "), v.Sealing)
+	}
+	c.printf("cluster  %s\n", r.Summary)
+	if n := len(r.Findings); n > 0 {
+		c.printf("         %d findings: see swim doctor\n", n)
+	}
+}
+
+func membersCommand(c *call) func(context.Context, []string) error {
+	var filter memberFilter
+	c.flags.StringVar(&filter.states, "state", "", "only members in these `states`, such as alive,suspect")
+	filter.tags = make(pairs)
+	c.flags.Var(filter.tags, "tag", "only members with this tag, as `key=value`")
+	c.flags.StringVar(&filter.name, "name", "", "only members whose name matches this `pattern`, such as 'web-*'")
+	format := c.flags.String("format", "", "print each member with this Go `template`, such as '{{.Name}} {{.Addr}}'")
+	watch := c.flags.Bool("watch", false, "print the list again after each change")
+	return func(ctx context.Context, args []string) error {
+		if err := want(args, 0, 0, "members"); err != nil {
+			return err
+		}
+		show := func() error {
+			var members []swim.Peer
+			if err := c.ask(ctx, "/v1/members", nil, &members); err != nil {
+				return err
+			}
+			members = slices.DeleteFunc(members, func(m swim.Peer) bool { return !filter.matches(&m) })
+			return c.printMembers(members, *format)
+		}
+		if !*watch {
+			return show()
+		}
+		const clearScreen = "\x1b[H\x1b[2J"
+		return stream(ctx, c, "/v1/events", nil, func(*control.Change) error {
+			_, _ = io.WriteString(c.out, clearScreen)
+			return show()
+		})
+	}
+}
+
+type memberFilter struct {
+	states, name string
+	tags         pairs
+}
+
+func (f *memberFilter) matches(m *swim.Peer) bool {
+	for key, value := range f.tags {
+		if tags.Get(m.Meta, key) != value {
+			return false
+		}
+	}
+	if f.name != "" {
+		if ok, err := path.Match(f.name, m.Name); err != nil || !ok {
+			return false
+		}
+	}
+	return f.states == "" || slices.Contains(strings.Split(f.states, ","), m.State.String())
+}
+
+func (c *call) printMembers(members []swim.Peer, format string) error {
+	switch {
+	case format != "":
+		t, err := template.New("format").Parse(format + "\n")
+		if err != nil {
+			return usageError{"-format: " + err.Error()}
+		}
+		var text strings.Builder
+		for i := range members {
+			if err := t.Execute(&text, &members[i]); err != nil {
+				return usageError{"-format: " + err.Error()}
+			}
+		}
+		c.printf("%s", text.String())
+		return nil
+	case c.json:
+		return c.print(members)
+	}
+	lines := []string{"NAME\tSTATE\tFOR\tADDRESS\tRTT\tTAGS"}
+	for i := range members {
+		m := &members[i]
+		state, rtt := m.State.String(), "-"
+		if m.RTT > 0 {
+			rtt = milliseconds(m.RTT)
+		}
+		if m.Degraded {
+			state += ", bad link"
+		}
+		lines = append(lines, strings.Join([]string{m.Name, state, age(time.Since(m.Since)), m.Addr, rtt, m.Meta}, "\t"))
+	}
+	c.printTable(lines)
+	return nil
+}
+
+func eventsCommand(c *call) func(context.Context, []string) error {
+	kinds := c.flags.String("kind", "", "only events of these `kinds`, such as joined,failed")
+	return func(ctx context.Context, args []string) error {
+		if err := want(args, 0, 0, "events"); err != nil {
+			return err
+		}
+		return stream(ctx, c, "/v1/events", nil, func(e *control.Change) error {
+			switch {
+			case *kinds != "" && !slices.Contains(strings.Split(*kinds, ","), e.Kind.String()):
+			case c.json:
+				return c.print(e)
+			default:
+				reason := e.Reason
+				if e.By != "" {
+					reason += " (by " + e.By + ")"
+				}
+				c.printf("%s  %-10s %s  %s\n", e.At.Format(time.TimeOnly), e.Kind, e.Member.Name, reason)
+			}
+			return nil
+		})
+	}
+}
+
+// age returns a duration for people.
+func age(d time.Duration) string {
+	switch {
+	case d < 2*time.Minute:
+		return fmt.Sprintf("%ds", int(d.Seconds()))
+	case d < 2*time.Hour:
+		return fmt.Sprintf("%dm", int(d.Minutes()))
+	case d < 48*time.Hour:
+		return fmt.Sprintf("%dh", int(d.Hours()))
+	}
+	return fmt.Sprintf("%dd", int(d.Hours()/24))
+}
+
+func milliseconds(d time.Duration) string {
+	return fmt.Sprintf("%.2f ms", float64(d)/float64(time.Millisecond))
+}
+
+// payload returns an argument, or the standard input for "-".
+func payload(text string) (string, error) {
+	if text != "-" {
+		return text, nil
+	}
+	all, err := io.ReadAll(os.Stdin)
+	return string(all), err
+}
+
+// pretty returns JSON with indents, and other text as it is.
+func pretty(text string) string {
+	var indented bytes.Buffer
+	if json.Indent(&indented, []byte(text), "", "  ") != nil {
+		return text
+	}
+	return indented.String()
+}

@@ -1,0 +1,58 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"net"
+	"os"
+	"path/filepath"
+	"syscall"
+)
+
+// listenSocket listens on a Unix socket that only the user of this process can
+// open. It replaces the socket of an agent that was killed, and fails if one
+// answers there.
+func listenSocket(path string) (net.Listener, error) {
+	if conn, err := net.Dial("unix", path); err == nil {
+		_ = conn.Close()
+		return nil, fmt.Errorf("swim: another agent answers at %s; stop it, or choose another socket with -socket", path)
+	}
+	if info, err := os.Lstat(path); err == nil {
+		if info.Mode()&os.ModeSocket == 0 {
+			return nil, fmt.Errorf("swim: %s exists and is no socket; choose another one with -socket", path)
+		}
+		_ = os.Remove(path) // otherwise Listen says why not
+	}
+	// The socket gets its place when it has its mode: before that, others
+	// could open it.
+	private, err := os.MkdirTemp(filepath.Dir(path), ".swim")
+	if err != nil {
+		return nil, fmt.Errorf("swim: no socket: %w; choose another place with -socket", err)
+	}
+	defer func() { _ = os.RemoveAll(private) }()
+	first := filepath.Join(private, "s")
+	l, err := net.Listen("unix", first)
+	if errors.Is(err, syscall.EINVAL) {
+		err = fmt.Errorf("%w: the path may be too long", err)
+	}
+	if err == nil {
+		err = errors.Join(os.Chmod(first, 0o600), os.Rename(first, path))
+	}
+	if err != nil {
+		return nil, fmt.Errorf("swim: no socket: %w; choose another place with -socket", err)
+	}
+	return &socket{l, path}, nil
+}
+
+// socket removes its file when it is closed.
+type socket struct {
+	net.Listener
+	path string
+}
+
+func (s *socket) Addr() net.Addr { return &net.UnixAddr{Name: s.path, Net: "unix"} }
+
+func (s *socket) Close() error {
+	_ = os.Remove(s.path)
+	return s.Listener.Close()
+}

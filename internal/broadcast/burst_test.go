@@ -1,0 +1,44 @@
+package broadcast_test
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/swim-go/swim/internal/broadcast"
+	"github.com/swim-go/swim/internal/effort"
+)
+
+// TestBurst lets a member broadcast as fast as its queue allows. Its pushes go to
+// different members in turn, so each member gets some early and the others late,
+// from relays.
+func TestBurst(t *testing.T) {
+	effort.Long(t)
+	const count = 10_000
+	for _, size := range []int{3, 10} {
+		for _, loss := range []float64{0, 0.1} {
+			t.Run(fmt.Sprint(size, " members, loss ", loss), func(t *testing.T) {
+				l := newLedger(t, 1)
+				l.cluster(size)
+				l.Net.Loss = loss
+				n, begin := l.Node("n0"), l.Now()
+				for i := 0; i < count; {
+					p := processOf(n)
+					text := fmt.Sprintf("%s %d %d ", p.name, p.life, i+1)
+					if l.Broadcast(n, "chat", "", []byte(text)) != broadcast.Queued {
+						l.Run(l.Now() + time.Millisecond)
+						continue
+					}
+					l.said[p] = append(l.said[p], l.Now())
+					i++
+				}
+				sent := l.Now() - begin
+				l.await(5 * time.Second)
+				t.Logf("sent in %v, worst delay %v, %d missed", sent, l.worst, l.missed)
+				if l.missed > 0 {
+					t.Errorf("%d missed", l.missed)
+				}
+			})
+		}
+	}
+}

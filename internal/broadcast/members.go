@@ -1,0 +1,214 @@
+package broadcast
+
+import (
+	"time"
+
+	"github.com/swim-go/swim/internal/protocol"
+	"github.com/swim-go/swim/wire"
+)
+
+// change is the last change of a member's process or of whether it is live.
+type change struct {
+	at     time.Duration
+	before wire.Member // as it was; without a State, the member was new
+	// met is the time at which this node met the process for the first time,
+	// or 0 if that was earlier. restarted reports whether it replaced
+	// another process of that name.
+	met       time.Duration
+	paused    time.Duration // what Machine.paused was then
+	restarted bool
+}
+
+// changes has the changes of the last keepFor intervals, by name. They tell
+// whether the last broadcasts of a member that is gone are still on their way,
+// and which ones a member that joined just now gets.
+type changes struct {
+	byName map[string]change // nil if there is none
+	since  time.Duration     // when old ones were last removed
+}
+
+// maxChanges is the maximum number of names in changes. Later ones are not
+// noted: those members get as few old broadcasts as possible, and the last ones
+// of those that fail are refused.
+const maxChanges = 1 << 14
+
+// MemberChanged notes that a member has joined, restarted, failed, left or
+// returned.
+func (m *Machine) MemberChanged(now time.Duration, before, after *wire.Member) {
+	m.begin(now)
+	met := before.State == 0 || before.Epoch != after.Epoch
+	switch {
+	case after.State == 0: // it is forgotten
+		delete(m.firsts, before.Name)
+		if o := m.byLife[life{before.Name, before.Epoch}]; o != nil && len(o.items) == 0 {
+			m.forget(o)
+		} else if o != nil {
+			m.watchChanges() // which forgets it later
+		}
+		return
+	case !met && protocol.Live(before.State) == protocol.Live(after.State):
+		return
+	}
+	if met {
+		m.noteMeeting(after.Name)
+		if m.firstMet == 0 {
+			m.firstMet = max(m.now, 1)
+		}
+	}
+	if o := m.byLife[life{after.Name, after.Epoch}]; o != nil {
+		o.counts = true
+		m.updateMark(o)
+	}
+	m.watchChanges()
+	c, noted := m.changes.byName[after.Name]
+	if c.at, c.before = m.now, *before; met {
+		c.met, c.paused, c.restarted = max(m.now, 1), m.paused, before.State != 0
+	}
+	if noted || len(m.changes.byName) < maxChanges {
+		m.changes.byName[after.Name] = c
+	}
+}
+
+// watchChanges makes expireChanges run until there is nothing left to expire.
+func (m *Machine) watchChanges() {
+	if m.changes.byName == nil {
+		m.changes = changes{byName: make(map[string]change), since: m.now}
+		m.sweepAt(m.now + m.intervals(keepFor))
+	}
+}
+
+// retire begins another epoch of this node: for other members it is another
+// process, whose broadcasts count from 1 again. Those of the last epoch are still
+// sent and kept, as those of any process that another one has replaced.
+func (m *Machine) retire(local *wire.Member) {
+	before := *local
+	before.Epoch = m.self.epoch
+	m.self, m.firsts = nil, nil
+	m.watchChanges()
+	m.changes.byName[local.Name] = change{at: m.now, before: before}
+}
+
+// expireChanges removes old changes, and the origins that other processes have
+// replaced. Failed members stay: they may only have been paused, and still have
+// their old broadcasts when they return.
+func (m *Machine) expireChanges() {
+	c := &m.changes
+	if c.byName == nil || m.now-c.since < m.intervals(keepFor) {
+		return
+	}
+	c.since = m.now
+	for name := range c.byName {
+		if _, ok := m.recent(name); !ok {
+			delete(c.byName, name)
+		}
+	}
+	kept := false
+	for i := len(m.origins) - 1; i >= 0; i-- {
+		o := m.origins[i]
+		if _, ok := m.recent(o.name); ok {
+			continue
+		}
+		member, ok := m.cfg.Members.Peer(o.name)
+		replaced := !ok || member.Epoch != o.epoch
+		if replaced && len(o.items) == 0 {
+			m.forget(o)
+			continue
+		}
+		kept = kept || replaced // until its last broadcasts are dropped
+		o.counts = !replaced && protocol.Live(member.State)
+		m.updateMark(o)
+	}
+	if len(c.byName) == 0 && !kept {
+		c.byName = nil
+	}
+}
+
+func (m *Machine) recent(name string) (change, bool) {
+	c, ok := m.changes.byName[name]
+	if m.now-c.met >= m.intervals(keepFor) {
+		c.met, c.restarted = 0, false
+	}
+	return c, ok && m.now-c.at < m.intervals(keepFor)
+}
+
+// speaker returns the process of a name and epoch if its broadcasts are
+// accepted: it is a live member, or was one until a moment ago. The last
+// broadcasts of a process that leaves, or that another one replaces, are still
+// on their way when the others know of that.
+func (m *Machine) speaker(name string, epoch uint64) (wire.Member, bool) {
+	if local := m.cfg.Members.Local(); name == local.Name {
+		return local, epoch == local.Epoch || m.byLife[life{name, epoch}] != nil
+	}
+	member, ok := m.cfg.Members.Peer(name)
+	if !ok || member.Epoch == epoch && protocol.Live(member.State) {
+		return member, ok
+	}
+	c, ok := m.recent(name)
+	switch {
+	case !ok:
+		return member, false
+	case member.Epoch == epoch:
+		return member, true
+	}
+	return c.before, c.before.State != 0 && c.before.Epoch == epoch
+}
+
+// The mark of a node is a sum over all origins that are live, or were a moment
+// ago. Each adds a hash of the number of its next broadcast, so members that
+// know the same broadcasts have the same mark. Pings and acks carry it. So two
+// members notice within seconds if one of them has missed something, at no
+// further cost.
+
+// Values of a mark that are no sum.
+const (
+	noMark   = 0 // nothing was ever broadcast
+	fullMark = 1 // the node has forgotten origins, so its mark says nothing
+)
+
+// Mark returns the mark of this node.
+func (m *Machine) Mark() uint32 {
+	switch {
+	case len(m.origins) == 0:
+		return noMark
+	case m.full():
+		return fullMark
+	}
+	return m.mark
+}
+
+func (m *Machine) updateMark(o *origin) {
+	m.mark -= o.mark
+	o.mark = 0
+	if o.counts && o.next > 1 {
+		h := uint64(14695981039346656037) // FNV-1a
+		for i := range len(o.name) {
+			h = (h ^ uint64(o.name[i])) * 1099511628211
+		}
+		h = (h ^ o.epoch) * 1099511628211
+		// Two rounds, or the differences of two members that lack as many
+		// broadcasts of one origin as of another one could cancel out.
+		h = (h ^ o.next) * 0xbf58476d1ce4e5b9
+		h = (h ^ h>>32) * 0x94d049bb133111eb
+		o.mark = uint32(h >> 32)
+	}
+	m.mark += o.mark
+}
+
+// CompareMark processes the mark in a ping or an ack of a member. If it differs
+// from the local one, that member gets a list of the broadcasts of this node.
+// Both do that, so it does not matter which of them has missed something.
+func (m *Machine) CompareMark(now time.Duration, sender *wire.Sender, mark uint32) {
+	m.begin(now)
+	own := m.Mark()
+	if mark == own || mark == fullMark || own == fullMark || m.now < m.answers.nextMark {
+		return
+	}
+	if to, ok := m.cfg.Members.Peer(sender.Name); ok && to.Epoch == sender.Epoch && protocol.Live(to.State) {
+		wait := 1
+		if m.now-m.lastNews < m.intervals(compareFor) { // all marks differ while broadcasts spread
+			wait = markWait
+		}
+		m.answers.nextMark = m.now + m.intervals(wait)
+		m.sendList(&to, everything, markPackets)
+	}
+}

@@ -1,0 +1,76 @@
+// Package control has the bodies of the requests from the command swim to an
+// agent, and of the responses. Package ops/status serves them.
+package control
+
+import (
+	"time"
+
+	"github.com/swim-go/swim"
+)
+
+// Change is an event and its time. The response to a request for events has one
+// on each line.
+type Change struct {
+	At time.Time `json:"at"`
+	swim.Event
+}
+
+// Join joins the cluster of one of the seeds.
+type Join struct {
+	Seeds []string `json:"seeds"`
+}
+
+// Ping pings a member once. The response is a Pong.
+type Ping struct {
+	Name string `json:"name"`
+}
+
+// Pong has the round-trip time of a ping.
+type Pong struct {
+	RTT time.Duration `json:"rtt"`
+}
+
+// Tags changes the tags of the agent. An empty value deletes one.
+type Tags struct {
+	Set map[string]string `json:"set"`
+}
+
+// Broadcast sends a payload to all members.
+type Broadcast struct {
+	Channel string `json:"channel"`
+	Payload string `json:"payload"`
+}
+
+// Query asks members; see package query. The response has one Answer on each
+// line.
+type Query struct {
+	Name    string        `json:"name"`
+	Payload string        `json:"payload"`
+	To      []string      `json:"to,omitempty"`
+	Tags    []string      `json:"tags,omitempty"` // pairs of key and value
+	Timeout time.Duration `json:"timeout,omitempty"`
+}
+
+// Answer is the answer of one member to a Query.
+type Answer struct {
+	From    string `json:"from"`
+	Payload string `json:"payload,omitempty"`
+	Error   string `json:"error,omitempty"`
+}
+
+// Keys rotates or reloads keys. The response has one KeyStep on each line.
+type Keys struct {
+	// Do is "rotate" or "reload". To reload reads the key file again, at
+	// this node alone.
+	Do string `json:"do"`
+	// Without has the names of failed members that may be locked out.
+	Without []string `json:"without,omitempty"`
+}
+
+// KeyStep is a step that was taken at the given number of Members, or an error.
+type KeyStep struct {
+	Step    string `json:"step,omitempty"`
+	Key     string `json:"key,omitempty"`
+	Members int    `json:"members,omitempty"`
+	Error   string `json:"error,omitempty"`
+}

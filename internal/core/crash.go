@@ -1,0 +1,54 @@
+package core
+
+import (
+	"time"
+
+	"github.com/swim-go/swim/internal/protocol"
+	"github.com/swim-go/swim/wire"
+)
+
+// Ended declares a member failed, because its process has ended. It must be
+// proved: there is no suspicion that the member could refute first. Another
+// process of the member, with a later epoch, is not concerned.
+func (m *Machine) Ended(now time.Duration, name string, epoch uint64) {
+	m.begin(now)
+	ref, ok := m.table.find(name)
+	if !ok || !m.table.peer(ref) || !m.table.is(ref, name, epoch) || m.reception.isolated || m.self().state != wire.Alive {
+		return
+	}
+	u := wire.Update{Member: m.table.member(ref), From: m.cfg.Name}
+	u.State = wire.Failed
+	m.setState(ref, &u, protocol.ProcessEnded, true)
+}
+
+// EndedUnseen notes that the process of a member has ended, and that no other
+// member is left that could confirm it. If that is so for all, this node is
+// alone; see solitude.
+func (m *Machine) EndedUnseen(now time.Duration, name string, epoch uint64) {
+	m.begin(now)
+	ref, ok := m.table.find(name)
+	if !ok || !m.table.peer(ref) || !m.table.is(ref, name, epoch) || m.self().state != wire.Alive {
+		return
+	}
+	m.table.rows[ref].refuses = true
+	if m.allRefuse() {
+		m.isolate()
+		m.startSolitude()
+	}
+}
+
+// Check probes a member now.
+func (m *Machine) Check(now time.Duration, name string, epoch uint64) {
+	m.begin(now)
+	if ref, ok := m.table.find(name); ok && m.table.peer(ref) && m.table.is(ref, name, epoch) && m.self().state == wire.Alive {
+		m.check(ref)
+	}
+}
+
+// Accuse suspects a member, because its process has probably ended.
+func (m *Machine) Accuse(now time.Duration, name string, epoch uint64) {
+	m.begin(now)
+	if ref, ok := m.table.find(name); ok && m.table.peer(ref) && m.table.is(ref, name, epoch) && m.self().state == wire.Alive {
+		m.raiseSuspicion(ref)
+	}
+}

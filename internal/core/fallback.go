@@ -1,0 +1,131 @@
+package core
+
+import (
+	"github.com/swim-go/swim/internal/protocol"
+	"github.com/swim-go/swim/wire"
+)
+
+// A firewall may drop packets and let streams pass. A probe finds that out: it
+// pings over a stream if there is no response to a packet. While packetsBlocked is
+// true, gossip, last calls and departures go over streams as well. They are pings
+// there, so that each ack brings news back. Every probe still begins with a packet,
+// and the first packet that arrives ends this state.
+//
+// The firewall may also stand between some members. Then only the messages to those
+// on the other side go over streams.
+//
+// In a sound network, only unanswered requests and the periodic comparison open
+// streams.
+
+// route is the way of the messages to a member.
+type route uint8
+
+const (
+	anyRoute    route = iota // short messages in packets, and long ones over streams
+	overStreams              // packets are lost
+	overPackets              // streams are not answered
+)
+
+// routeTo returns the way of the messages to a member.
+func (m *Machine) routeTo(ref wire.Ref) route {
+	switch {
+	case m.blocksPackets(ref):
+		return overStreams
+	case m.table.rows[ref].flags.has(streamsBlocked):
+		return overPackets
+	}
+	return anyRoute
+}
+
+// blockedAfter is the number of probes in a row that were answered over a stream
+// alone, after which packets count as blocked.
+const blockedAfter = 2
+
+// packetsBlocked reports whether streams reach this node, but no packets.
+func (m *Machine) packetsBlocked() bool { return m.reception.streamAcks >= blockedAfter }
+
+// blocksPackets reports whether streams reach a member, but no packets.
+func (m *Machine) blocksPackets(ref wire.Ref) bool {
+	return m.cfg.Streams && (m.packetsBlocked() || m.table.rows[ref].flags.has(packetsBlocked))
+}
+
+// notePackets notes that a member responds over streams, or to packets. The packets
+// of a probe may be lost by chance, and the next probe of this member may be minutes
+// away. So it is pinged again at once.
+func (m *Machine) notePackets(ref wire.Ref, blocked bool) {
+	r := &m.table.rows[ref]
+	if blocked == r.flags.has(packetsBlocked) || ref == wire.Self {
+		return
+	}
+	r.flags.set(packetsBlocked, blocked)
+	for i := 0; blocked && i < secondPings && !m.packetsBlocked(); i++ {
+		m.ping(m.newPacket(m.table.addr(ref), protocol.Ping), ref, m.nextSeq())
+	}
+}
+
+// secondPings is the number of packets that have to be lost as well.
+const secondPings = 2
+
+// reportAfter is the number of such probes after which users are told. In a
+// network that loses many packets, a few in a row are no firewall.
+const reportAfter = 5
+
+// countStreamAck counts a probe that was answered over a stream alone.
+func (m *Machine) countStreamAck() {
+	if m.reception.streamAcks++; m.reception.streamAcks == reportAfter {
+		m.event(Event{Kind: PacketsBlocked})
+	}
+}
+
+// pingStream pings a member over a stream. The ping has no updates from the
+// Disseminator, because the member may be gone.
+func (m *Machine) pingStream(ref wire.Ref, seq uint32) *wire.Message {
+	msg := m.newStream(m.table.addr(ref), protocol.Ping)
+	msg.Seq, msg.Target, *protocol.ViewDigest(msg) = seq, m.table.name(ref), m.digest()
+	if m.table.rows[ref].state == wire.Suspect {
+		m.addUpdate(msg, m.claim(ref))
+	}
+	return msg
+}
+
+// triesStreams reports whether a ping over a stream may get a response when one in
+// a packet did not. If both go the same way, the stream only shows that a port
+// refuses connections. A node needs that when it hears no other one. Otherwise its
+// machine or that of the member is busy, and each TLS handshake would make that
+// worse.
+func (m *Machine) triesStreams() bool {
+	return m.cfg.Streams && (!m.cfg.OneWay || m.silence() > m.ProbeInterval)
+}
+
+// heardDuring reports whether this node received anything during a probe. Then
+// the target is silent, and not this node cut off. Usually a nack shows that.
+func (m *Machine) heardDuring(p *probe, missedNacks int) bool {
+	return missedNacks < p.asked || m.packetsBlocked() && m.reception.last > p.began
+}
+
+// noteStreams records whether the sender of a Comparison responds over streams. If
+// it does not, it looks healthy until something needs a stream.
+func (m *Machine) noteStreams(s *wire.Sender, from Path) {
+	c := &m.comparison
+	ref, ok := m.table.find(s.Name)
+	if !ok || !c.periodic || !m.cfg.Streams {
+		return
+	}
+	r := &m.table.rows[ref]
+	blocked := !from.Stream
+	if blocked {
+		m.stats.StreamsBlocked++
+	}
+	if blocked && !r.flags.has(streamsBlocked) {
+		m.event(Event{Kind: StreamsBlocked, After: m.table.member(ref)})
+	}
+	r.flags.set(streamsBlocked, blocked)
+	c.periodic = false
+}
+
+// StreamsBlocked reports whether the named member responds to packets, but not
+// over streams.
+func (m *Machine) StreamsBlocked(name string) bool {
+	ref, ok := m.table.find(name)
+	return ok && m.table.rows[ref].flags.has(streamsBlocked)
+}

@@ -1,0 +1,158 @@
+package core
+
+import (
+	"slices"
+	"time"
+
+	"github.com/swim-go/swim/wire"
+)
+
+// outage handles the failure of many members at the same time, for example of a
+// zone. With one probe in each period, two survivors of 100 would need minutes
+// to find the 98 others. And most of their relay requests and gossip would go
+// to failed members, so neither would hear of the other's suspicions.
+//
+// A relay that sends neither an ack nor a nack is silent itself. If all relays
+// of a probe are, many members may have failed. Then this node checks many
+// members in each period, with a probe for each, as long as most do not
+// respond. Relay requests and gossip go first to the member that this node
+// heard last, and last to suspects.
+//
+// A node that is cut off sees the same. So a failed check counts only if one of
+// its relays has sent a nack.
+type outage struct {
+	until  time.Duration
+	checks []*probe
+}
+
+const (
+	// outagePeriods is the number of periods after which an outage is over if
+	// there is no other sign of it.
+	outagePeriods = 2
+	// maxChecks is the maximum number of checks at the same time.
+	maxChecks = 64
+	// checksEach is the number of members that are checked in each period.
+	checksEach = 32
+)
+
+func (o *outage) deadline() time.Duration {
+	next := noDeadline
+	for _, p := range o.checks {
+		next = min(next, p.deadline())
+	}
+	return next
+}
+
+// inOutage reports whether many members may have failed.
+func (m *Machine) inOutage() bool {
+	return m.now < m.outage.until || 2*len(m.suspicions.heap) > m.table.peers()
+}
+
+// noteSilence notes a failed probe with silent relays as a sign of an outage.
+func (m *Machine) noteSilence(p *probe, missed int) {
+	if missed > 0 && (missed == p.asked || m.now < m.outage.until && 2*missed >= p.asked) {
+		lasts := outagePeriods * m.ProbeInterval
+		// Failed probes slow this node down. If packets could not be sent, the
+		// hosts are gone, and it needs the time. If they may just be lost, a
+		// longer outage would raise many more false suspicions.
+		if p.unsent > 0 {
+			lasts = m.patience(lasts)
+		}
+		m.outage.until = m.now + lasts
+	}
+}
+
+// checkMany checks many members at once during an outage. An isolated node also
+// does, but fewer: one that responds is enough to end the isolation. Once it is
+// alone, its probes have to do. One that cannot send would only queue packets.
+func (m *Machine) checkMany() {
+	count := checksEach
+	switch {
+	case m.solitude.alone, m.reception.unable:
+		return
+	case m.reception.isolated:
+		count = min(1+m.table.peers()/8, checksEach)
+	case m.now >= m.outage.until:
+		return
+	}
+	for _, ref := range slices.Clone(m.pickResponsive(count, wire.ForGossip, m.probe.ref)) {
+		m.check(ref)
+	}
+}
+
+// check probes a member now, in addition to the one probe of each period.
+func (m *Machine) check(ref wire.Ref) {
+	if len(m.outage.checks) >= maxChecks || m.probe.active && m.probe.ref == ref ||
+		slices.ContainsFunc(m.outage.checks, func(p *probe) bool { return p.active && p.ref == ref }) {
+		return
+	}
+	p := m.newProbe(ref)
+	m.outage.checks = append(m.outage.checks, &p)
+}
+
+func (m *Machine) advanceChecks() {
+	if len(m.outage.checks) == 0 {
+		return
+	}
+	for i := 0; i < len(m.outage.checks); i++ { // a failed check adds others
+		m.advanceProbe(m.outage.checks[i])
+	}
+	m.outage.checks = slices.DeleteFunc(m.outage.checks, func(p *probe) bool { return !p.active })
+}
+
+// pendingProbe returns the check with that number, or else the probe of the
+// period.
+func (m *Machine) pendingProbe(seq uint32) *probe {
+	for _, p := range m.outage.checks {
+		if p.seq == seq {
+			return p
+		}
+	}
+	return &m.probe
+}
+
+// pickResponsive is pick during an outage. The member that this node heard last
+// comes first, and those that are probably dead come last.
+func (m *Machine) pickResponsive(n int, purpose wire.Purpose, except wire.Ref) []wire.Ref {
+	sampled := max(sampleEach, 2*n)
+	m.pickAmong(sampled, n, purpose, except)
+	if sampled < m.table.peers() && (len(m.scratch.best) < n || m.rank(m.scratch.best[n-1]) > 0) {
+		m.pickAmong(m.table.peers(), n, purpose, except)
+	}
+	return m.scratch.best
+}
+
+// sampleEach is the number of members among which the responsive ones are first
+// looked for. There may be thousands, and each suspect needs a relay.
+const sampleEach = 256
+
+// pickAmong picks the best n of some members.
+func (m *Machine) pickAmong(sampled, n int, purpose wire.Purpose, except wire.Ref) {
+	heard := m.reception.from
+	m.scratch.picked = m.cfg.Selector.Pick(append(m.scratch.picked[:0], heard), min(sampled, m.table.peers()), purpose, except, m.rng)
+	best := m.scratch.best[:0]
+	for rank := range ranks {
+		for i, ref := range m.scratch.picked {
+			if len(best) == n {
+				break
+			}
+			if m.table.peer(ref) && ref != except && (i == 0 || ref != heard) && m.rank(ref) == rank {
+				best = append(best, ref)
+			}
+		}
+	}
+	m.scratch.best = best
+}
+
+// ranks is the number of values of rank.
+const ranks = 3
+
+func (m *Machine) rank(ref wire.Ref) int {
+	switch r := &m.table.rows[ref]; {
+	case r.refuses:
+		return 2
+	case r.state == wire.Suspect:
+		return 1
+	}
+	return 0
+}

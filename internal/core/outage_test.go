@@ -1,0 +1,58 @@
+package core_test
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/effort"
+	"github.com/swim-go/swim/internal/sim"
+	"github.com/swim-go/swim/wire"
+)
+
+// However many members fail at the same time, the others agree within 20 s, and
+// declare none of themselves failed.
+func TestManyFailAtOnce(t *testing.T) {
+	effort.Long(t)
+	for _, test := range []struct{ size, live int }{{3, 2}, {10, 2}, {30, 2}, {30, 10}, {100, 5}, {100, 50}} {
+		for seed := range uint64(1) {
+			s := sim.New(seed)
+			clusterOf(t, s, test.size)
+			for _, n := range s.Nodes()[test.live:] {
+				s.Crash(n)
+			}
+			healthy := map[string]bool{}
+			for _, n := range s.Nodes()[:test.live] {
+				healthy[n.Name] = true
+			}
+			s.OnEvent = func(n *sim.Node, e *core.Event) {
+				if e.After.State == wire.Failed && healthy[e.After.Name] {
+					t.Errorf("%d of %d live, seed %d: %s declared %s failed", test.live, test.size, seed, n.Name, e.After.Name)
+				}
+			}
+			died := s.Now()
+			if !s.RunUntil(died+20*time.Second, func() bool { return sim.Disagreement(s) == "" }) {
+				t.Errorf("%d of %d live, seed %d: after 20 s: %s", test.live, test.size, seed, sim.Disagreement(s))
+			} else {
+				t.Logf("%d of %d live, seed %d: they agree after %v", test.live, test.size, seed, s.Now()-died)
+			}
+		}
+	}
+}
+
+// During an outage, the member that was heard last is chosen once, also if it is a
+// suspect.
+func TestEachIsChosenOnce(t *testing.T) {
+	b := newBench(t)
+	b.meet("a", "b", "c", "d", "e")
+	b.gossip("a", claim("b", 0, wire.Suspect, "a"), claim("c", 0, wire.Suspect, "a"), claim("d", 0, wire.Suspect, "a"))
+	b.gossip("d")
+	var names []string
+	for _, m := range b.m.Peers(nil, 10) {
+		names = append(names, m.Name)
+	}
+	if want := []string{"a", "e", "d", "b", "c"}; !slices.Equal(names, want) {
+		t.Errorf("chosen %v, want %v", names, want)
+	}
+}

@@ -1,0 +1,47 @@
+package core
+
+import (
+	"time"
+
+	"github.com/swim-go/swim/wire"
+)
+
+// Other protocols of a node need to know the members, too. They can use the
+// Machine between two of its inputs.
+
+// Peer returns the member with that name as this node treats it, in any state.
+func (m *Machine) Peer(name string) (wire.Member, bool) {
+	ref, ok := m.table.find(name)
+	if !ok {
+		return wire.Member{}, false
+	}
+	return m.table.member(ref), true
+}
+
+// Peers appends up to n live members to dst. The Selector chooses them, as for
+// gossip.
+func (m *Machine) Peers(dst []wire.Member, n int) []wire.Member {
+	for _, ref := range m.pick(n, wire.ForGossip, wire.Self) {
+		dst = append(dst, m.table.member(ref))
+	}
+	return dst
+}
+
+// PacketsBlocked reports whether streams reach this node, but no packets.
+func (m *Machine) PacketsBlocked() bool { return m.packetsBlocked() }
+
+// BlocksPackets reports whether streams reach the named member, but no packets.
+func (m *Machine) BlocksPackets(name string) bool {
+	ref, ok := m.table.find(name)
+	return ok && m.blocksPackets(ref)
+}
+
+// Renew begins another epoch, because members have accepted something that was
+// forged in the name of this node.
+func (m *Machine) Renew(now time.Duration) {
+	m.begin(now)
+	if before := m.Local(); before.State != wire.Left {
+		m.startEpoch(before.Epoch + 1)
+		m.refute(before)
+	}
+}

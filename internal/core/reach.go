@@ -1,0 +1,265 @@
+package core
+
+import (
+	"strings"
+	"time"
+
+	"github.com/swim-go/swim/internal/protocol"
+	"github.com/swim-go/swim/wire"
+)
+
+// A member may announce an address at which no other member reaches it, such as
+// that of a container, or 10.0.2.15 in a virtual machine. Its own requests are
+// answered all the same, because responses go to the source of a packet. So it
+// would hear of each suspicion, refute it, and be suspected again without end.
+//
+// The member itself can tell: pings and gossip arrive at the announced address,
+// responses do not. If it is in doubt, it requests an address check: another
+// member sends one ping to the announced address, and responds with a nack if
+// there is no ack. If there are nacks and no ping, the address is unreached.
+// From then on, the member refutes nothing. The others declare it failed once,
+// and need no record of it. It continues to request checks, and the first
+// message at the announced address ends this state.
+//
+// An address check is a PingReq in which the sender is the target. It contains
+// the update with the announced address, so it works before a join, and for a
+// member that the others have forgotten.
+
+// reach is what this node knows about its announced address.
+type reach struct {
+	proven    bool          // a message has arrived there
+	provenAt  time.Duration // the last time
+	witness   string        // the member that sent it
+	unreached bool
+	check     addressCheck
+}
+
+// addressCheck is a series of requests for a ping to the announced address.
+type addressCheck struct {
+	seq    uint32 // of all its requests, 0 if there is no check
+	to     string // "" requests each ping from a random member
+	most   int    // the maximum number of requests
+	sent   int
+	nacks  int
+	by     string // the sender of the last nack
+	source string // the address that it sends responses to
+	nextAt time.Duration
+}
+
+const (
+	// checkTries is the number of requests in an address check, so that a few
+	// lost packets do not make an address unreached.
+	checkTries = 3
+	// witnessTries is that number if this node is suspected. Then it is worth
+	// more packets to find a member that reaches it.
+	witnessTries = 8
+	// provenPeriods is the number of protocol periods for which a message at
+	// the announced address proves that it is reached. Each member gets about
+	// one ping in each period.
+	provenPeriods = 1
+)
+
+func (r *reach) deadline() time.Duration {
+	if r.check.seq == 0 && !r.unreached {
+		return noDeadline
+	}
+	return r.check.nextAt
+}
+
+// isProven reports whether a message has arrived at the announced address
+// lately.
+func (m *Machine) isProven() bool {
+	return m.reach.proven && m.now-m.reach.provenAt <= provenPeriods*m.ProbeInterval
+}
+
+// Unreached reports whether members hear this node, but do not reach it at the
+// address that it announces.
+func (m *Machine) Unreached() bool { return m.reach.unreached }
+
+// RequestPing requests one ping to the announced address from the node at an
+// address, unless it is known to be reached. Before a join, this costs no time:
+// the ping arrives before the member list.
+func (m *Machine) RequestPing(now time.Duration, to string) {
+	m.begin(now)
+	if !m.isProven() {
+		m.requestPing(to, m.nextSeq())
+	}
+}
+
+// CheckAddress starts a check of the announced address through the node at an
+// address. It returns false if the address is known to be reached. Otherwise an
+// event AddressChecked follows.
+func (m *Machine) CheckAddress(now time.Duration, to string) bool {
+	m.begin(now)
+	if m.isProven() || m.self().state == wire.Left {
+		return false
+	}
+	if m.reach.check.seq == 0 {
+		m.startCheck(to, checkTries)
+	}
+	return true
+}
+
+// checkAfter checks the announced address through the sender of a message, if
+// that says that this node is suspect or has failed, or is the first one to join
+// it.
+func (m *Machine) checkAfter(from Path, msg *wire.Message) {
+	r := &m.reach
+	joined := m.in.newcomer && msg.Kind == protocol.Sync && !r.proven
+	if !m.in.accused && !joined || r.check.seq != 0 || r.unreached || m.isProven() {
+		return
+	}
+	to := from.Addr
+	if ref, ok := m.table.find(msg.Sender.Name); ok && from.Stream { // no packet reaches the other end of a stream
+		to = m.table.addr(ref)
+	}
+	m.startCheck(to, checkTries)
+}
+
+func (m *Machine) startCheck(to string, tries int) {
+	m.reach.check = addressCheck{seq: m.nextSeq(), to: to, most: tries, nextAt: m.now}
+	m.advanceCheck()
+}
+
+// advanceCheck sends the next request of a check, or ends it.
+func (m *Machine) advanceCheck() {
+	if m.now < m.reach.deadline() {
+		return
+	}
+	c := &m.reach.check
+	switch {
+	case c.seq == 0: // still unreached
+		m.startCheck("", 1)
+		return
+	case c.sent == c.most:
+		m.endCheck()
+		return
+	}
+	to := c.to
+	if witness, ok := m.table.find(m.reach.witness); ok && m.table.peer(witness) && c.sent == 0 {
+		to = m.table.addr(witness)
+	}
+	if to == "" {
+		for _, ref := range m.pick(1, wire.ForRelay, wire.Self) {
+			to = m.table.addr(ref)
+		}
+	}
+	if to != "" {
+		m.requestPing(to, c.seq)
+	}
+	c.sent++
+	c.nextAt = m.now + m.ProbeTimeout/minTimeoutShare
+	if c.sent == c.most {
+		c.nextAt = m.now + m.ProbeTimeout
+	}
+}
+
+// requestPing sends a request for a ping to the announced address.
+func (m *Machine) requestPing(to string, seq uint32) {
+	msg := m.newPacket(to, protocol.PingReq)
+	msg.Seq, msg.Target = seq, m.cfg.Name
+	if !m.addUpdate(msg, wire.Update{Member: m.Local()}) {
+		m.out.retract()
+	}
+}
+
+// endCheck ends a check without a message at the announced address. Without a
+// nack, the requests or the nacks were lost, which says nothing.
+func (m *Machine) endCheck() {
+	r := &m.reach
+	c := r.check
+	r.check = addressCheck{nextAt: noDeadline}
+	r.unreached = r.unreached || c.nacks > 0
+	m.event(Event{Kind: AddressChecked, By: c.by, Text: c.source})
+	if !r.unreached {
+		return
+	}
+	if m.ReconnectInterval > 0 {
+		r.check.nextAt = m.now + m.reconnectInterval()
+	}
+	m.admitSuspicion()
+}
+
+// stopCheck ends a check without a result, and forgets what is known about the
+// announced address.
+func (m *Machine) stopCheck() {
+	if m.reach.check.seq != 0 {
+		m.event(Event{Kind: AddressChecked})
+	}
+	m.reach = reach{}
+}
+
+// receiveCheckNack processes the message that this node did not respond to a
+// ping at its announced address. It returns false if that belongs to no check.
+func (m *Machine) receiveCheckNack(msg *wire.Message) bool {
+	c := &m.reach.check
+	if c.seq == 0 || msg.Seq != c.seq || msg.Target != m.cfg.Name {
+		return false
+	}
+	c.nacks++
+	c.by, c.source = m.keepName(msg.Sender.Name), string(msg.Payload[:min(len(msg.Payload), protocol.MaxAddrBytes)])
+	if c.nacks >= c.most {
+		m.endCheck()
+	}
+	return true
+}
+
+// noteAddressed notes a message that the sender sent to the announced address,
+// and not in response to one of this node.
+func (m *Machine) noteAddressed(msg *wire.Message) {
+	switch msg.Kind {
+	case protocol.Ping:
+	case protocol.PingReq, protocol.Gossip:
+		if *protocol.Receiver(msg) == 0 {
+			return
+		}
+	default:
+		return
+	}
+	r := &m.reach
+	r.proven, r.provenAt = true, m.now
+	if r.witness != msg.Sender.Name {
+		r.witness = m.keepName(msg.Sender.Name)
+	}
+	if r.check.seq != 0 || r.unreached {
+		r.unreached, r.check = false, addressCheck{}
+		m.event(Event{Kind: AddressChecked})
+		m.releaseRefutation()
+	}
+}
+
+// receiveAddressCheck sends a ping to the address that the sender announces. The
+// source of the request may be forged, and the address may be that of a third
+// party, so the ping is not longer than the request.
+func (m *Machine) receiveAddressCheck(from Path, msg *wire.Message) {
+	addr := ""
+	for i := range msg.Updates {
+		if u := &msg.Updates[i]; u.Name == msg.Sender.Name && protocol.CheckUpdate(u) == nil {
+			addr = strings.Clone(u.Addr)
+		}
+	}
+	if len(m.relays.pending) >= maxChecked || m.self().state != wire.Alive {
+		m.stats.RelaysShed++
+		return
+	}
+	if addr == "" {
+		m.stats.MessagesInvalid++
+		return
+	}
+	r := relay{
+		asker: from.Addr, limit: m.in.limit, askerSeq: msg.Seq, seq: m.nextSeq(), target: m.keepName(msg.Target), isCheck: true,
+		began: m.now, nackAt: m.now + m.nackDelay(), endAt: m.now + 2*m.ProbeInterval,
+	}
+	ping := m.newPacket(addr, protocol.Ping)
+	ping.Seq, ping.Target = r.seq, r.target
+	limit := from.Bytes
+	if limit == 0 { // the source is known, but not whether it has this address
+		limit = m.cfg.MessageSize(msg)
+	}
+	if m.cfg.MessageSize(ping) > limit {
+		m.out.retract()
+		return
+	}
+	m.relays.pending = append(m.relays.pending, r)
+	m.relays.settle()
+}

@@ -1,0 +1,86 @@
+package core_test
+
+import (
+	"testing"
+	"time"
+
+	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/protocol"
+	"github.com/swim-go/swim/wire"
+)
+
+// A message from a restarted member brings about a comparison at once, in which
+// this node introduces itself. The member may know nobody.
+func TestRestartedMemberIsCompared(t *testing.T) {
+	second := wire.Sender{Name: "x", Epoch: 2}
+	moved := core.Path{Addr: "elsewhere"}
+	for what, test := range map[string]struct {
+		from core.Path
+		msg  wire.Message
+		to   string // of the Compare, or "" if there is none
+	}{
+		"a ping":               {moved, wire.Message{Kind: protocol.Ping, Seq: 1, Target: "self"}, "elsewhere"},
+		"a ping over a stream": {core.Path{Addr: "its port", Stream: true}, wire.Message{Kind: protocol.Ping, Seq: 1, Target: "self"}, addr("x")},
+		"a refutation":         {moved, wire.Message{Kind: protocol.Gossip}, "elsewhere"},
+		"a join":               {core.Path{Addr: "its port", Stream: true}, wire.Message{Kind: protocol.Sync, Seq: 1}, ""},
+		"a message of the earlier process": {
+			moved, wire.Message{Kind: protocol.Ping, Seq: 1, Target: "self", Sender: wire.Sender{Name: "x", Epoch: 1}}, "",
+		},
+	} {
+		b := newBench(t)
+		b.meet("x", "y")
+		if test.msg.Sender.Name == "" {
+			test.msg.Sender = second
+		}
+		b.receiveFrom(test.from, "x", test.msg)
+		compares := of(protocol.Compare, b.packets)
+		if test.to == "" {
+			if len(compares) > 0 {
+				t.Errorf("%s brings about %v", what, describe(compares))
+			}
+			continue
+		}
+		if len(compares) != 1 || compares[0].To != test.to {
+			t.Fatalf("%s brings about %v, want a Compare to %s", what, describe(b.packets), test.to)
+		}
+		b.receiveFrom(test.from, "x", wire.Message{
+			Kind: protocol.Comparison, Seq: compares[0].Msg.Seq, Sender: second, Payload: []byte{1},
+		})
+		if rows := b.only(protocol.Sync); len(about("self", []core.Packet{rows})) != 1 || rows.To != test.to {
+			t.Errorf("%s: then it sends %+v to %s", what, rows.Msg, rows.To)
+		}
+	}
+}
+
+// A forged packet of a restarted member keeps no other comparison from starting.
+func TestForgedRestartYields(t *testing.T) {
+	b := newBench(t, comparing)
+	b.meet("x", "y")
+	first := b.next(protocol.Compare)
+	b.compare(first.Msg.Seq, 0, 0)
+	due := first.at + 10*time.Second
+	b.until(due - 100*time.Millisecond)
+	forged := wire.Message{Kind: protocol.Gossip, Sender: wire.Sender{Name: "x", Epoch: 2}}
+	b.receiveFrom(core.Path{Addr: "nowhere"}, "x", forged)
+	b.only(protocol.Compare)
+	b.receiveFrom(core.Path{Addr: "nowhere"}, "x", forged)
+	if len(of(protocol.Compare, b.packets)) > 0 {
+		t.Error("a second one brings about another comparison")
+	}
+	if q := b.next(protocol.Compare); q.at != due || q.To == "nowhere" {
+		t.Errorf("the next comparison is at %v with %s, want %v and a member", q.at, q.To, due)
+	}
+}
+
+// In a full table, a message of a restarted member may replace the member itself.
+func TestReplacedRestartIsNotCompared(t *testing.T) {
+	b := newBench(t, func(c *core.Config) { c.MaxMembers = 3 })
+	b.meet("x", "y")
+	b.gossip("y", claim("x", 0, wire.Failed, "y"))
+	b.receive("x", wire.Message{
+		Kind: protocol.Gossip, Sender: wire.Sender{Name: "x", Epoch: 2}, Updates: []wire.Update{claim("z", 0, wire.Alive, "")},
+	})
+	if b.state("x") != 0 || len(of(protocol.Compare, b.packets)) > 0 {
+		t.Errorf("x is %v, and there are %v", b.state("x"), describe(b.packets))
+	}
+}

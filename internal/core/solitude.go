@@ -1,0 +1,187 @@
+package core
+
+import (
+	"time"
+
+	"github.com/swim-go/swim/internal/protocol"
+	"github.com/swim-go/swim/wire"
+)
+
+// solitude is the state of a node that has heard no other one for a long time.
+// Either all others failed, or it is cut off. Its users have to know that they
+// are alone, so it declares all members failed. But only to them: the rows keep
+// their states, and private has what the users see. So the node still looks for
+// the members, and tells no other node what it decided alone. Otherwise a node
+// that was cut off from 1,000 members would accuse all of them when it returns,
+// and each would have to refute that.
+//
+// With the first packet, those members become suspect, and soon after, they get
+// the states of their rows again. From then on the usual probes, gossip and
+// comparisons apply. Those whose ports refuse connections stay failed until they
+// respond: most likely their processes have ended. So do all, if the packet comes from
+// a new process.
+type solitude struct {
+	alone  bool
+	failed int           // number of live members that the users see as failed
+	endAt  time.Duration // the time at which the private suspicions end, or 0
+	// outdated reports that the silence was longer than ForgetAfter. Other
+	// members may have forgotten some that are listed here.
+	outdated bool
+	// refused reports that some stay failed because their ports refuse
+	// connections.
+	refused bool
+}
+
+const (
+	// solitudePeriods is the number of protocol periods without any packet
+	// after which a node regards itself as alone.
+	solitudePeriods = 30
+	// returnPeriods is the number of periods for which the members are
+	// suspect after the first packet.
+	returnPeriods = 2
+)
+
+func (s *solitude) deadline() time.Duration {
+	if s.endAt == 0 {
+		return noDeadline
+	}
+	return s.endAt
+}
+
+// view returns a member as the users of this node see it.
+func (m *Machine) view(ref wire.Ref) wire.Member {
+	member := m.table.member(ref)
+	if private := m.table.rows[ref].private; private != 0 {
+		member.State = private
+	}
+	return member
+}
+
+// setPrivate sets the state that the users see, or removes it if it is 0.
+func (m *Machine) setPrivate(ref wire.Ref, s wire.State) {
+	r := &m.table.rows[ref]
+	if r.private == wire.Failed {
+		m.solitude.failed--
+	}
+	if r.private = s; s == wire.Failed {
+		m.solitude.failed++
+	}
+}
+
+// unsettled reports that this node has declared the member failed alone, and has not
+// heard yet whether it lives. Others are not told that it does.
+func (m *Machine) unsettled(ref wire.Ref) bool { return m.table.rows[ref].private == wire.Failed }
+
+// keepVerdict makes the private verdict about a member that of its row, since the member
+// was silent for long and does not respond now either. Others are not told: if they know
+// it, they know better.
+func (m *Machine) keepVerdict(ref wire.Ref) {
+	u := wire.Update{Member: m.table.member(ref), From: m.cfg.Name}
+	u.State = wire.Failed
+	m.setState(ref, &u, protocol.Expired, false)
+}
+
+// show sets the state that the users see, and reports it.
+func (m *Machine) show(ref wire.Ref, s wire.State, reason protocol.Reason) {
+	before := m.view(ref)
+	m.setPrivate(ref, s)
+	if after := m.view(ref); after.State != before.State {
+		m.event(Event{Kind: Changed, Before: before, After: after, Reason: reason, By: m.cfg.Name, Private: true})
+	}
+}
+
+// startSolitude declares all members failed to the users of this node, when it
+// has been isolated for long enough. It need not wait if the ports of all
+// members refuse connections: then it is more likely that the processes have
+// ended than that a firewall rejects everything.
+func (m *Machine) startSolitude() {
+	reason := protocol.Expired
+	switch {
+	case m.solitude.alone:
+		return
+	case m.allRefuse():
+		reason = protocol.PortClosed
+	case m.silence()-m.reception.muted < m.solitudeTime():
+		return
+	}
+	m.solitude.alone, m.solitude.endAt = true, 0
+	for ref := range m.table.refs() {
+		if m.table.peer(ref) {
+			m.show(ref, wire.Failed, reason)
+		}
+	}
+}
+
+func (m *Machine) solitudeTime() time.Duration {
+	if m.LoneTime > 0 && m.table.peers() == 1 {
+		return m.LoneTime
+	}
+	return solitudePeriods * m.ProbeInterval
+}
+
+// leaveSolitude shows the members as suspect again, because a packet has
+// arrived. Its sender is alive.
+func (m *Machine) leaveSolitude(silence time.Duration) {
+	if m.solitude.alone {
+		m.solitude.alone, m.solitude.endAt = false, m.now+returnPeriods*m.ProbeInterval
+		m.admitVerdict()
+		m.solitude.outdated, m.solitude.refused = silence > m.ForgetAfter, false
+		known := m.table.rows[m.reception.from].private != 0 // a new process says nothing about the others
+		for ref := range m.table.refs() {
+			switch r := &m.table.rows[ref]; {
+			case r.private == 0:
+			case r.refuses || !known:
+				m.solitude.refused, m.solitude.endAt = true, m.now
+			default:
+				m.show(ref, wire.Suspect, protocol.ProbeFailed)
+			}
+		}
+	}
+	if m.solitude.endAt != 0 && m.table.rows[m.reception.from].private != 0 {
+		m.show(m.reception.from, 0, protocol.Refuted)
+	}
+}
+
+// admitVerdict tells the only other member that this node declared it failed.
+// It may have been paused, and then does not know. With more members, it was
+// this node that the others missed.
+func (m *Machine) admitVerdict() {
+	if ref := m.in.from; ref != wire.Self && m.table.peers() == 1 {
+		m.tellVerdict(ref, m.table.rows[ref].incarnation)
+	}
+}
+
+// endSolitude shows the states of the rows again. If they are outdated, or ports
+// refused connections, it probes the members first. Each response, or a failure,
+// settles one. A node that has left sends no probes.
+func (m *Machine) endSolitude() {
+	if m.now < m.solitude.deadline() {
+		return
+	}
+	if (m.solitude.outdated || m.solitude.refused) && m.self().state != wire.Alive {
+		m.solitude.endAt = 0 // the verdicts stay
+		return
+	}
+	if (m.solitude.outdated || m.solitude.refused) && m.checkPrivate() {
+		m.solitude.endAt = m.now + returnPeriods*m.ProbeInterval
+		return
+	}
+	m.solitude.endAt = 0
+	for ref := range m.table.refs() {
+		if m.table.rows[ref].private != 0 {
+			m.show(ref, 0, protocol.Refuted)
+		}
+	}
+}
+
+// checkPrivate probes the members that are still suspect to the users alone, and
+// reports whether there are any.
+func (m *Machine) checkPrivate() (remain bool) {
+	for ref := range m.table.refs() {
+		if m.table.rows[ref].private != 0 && m.table.peer(ref) {
+			m.check(ref)
+			remain = true
+		}
+	}
+	return remain
+}

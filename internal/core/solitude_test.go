@@ -1,0 +1,196 @@
+package core_test
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/effort"
+	"github.com/swim-go/swim/internal/protocol"
+	"github.com/swim-go/swim/internal/sim"
+	"github.com/swim-go/swim/wire"
+)
+
+// lastMember ends all members but the first one, and notes what that one
+// reports.
+type lastMember struct {
+	*sim.Sim
+	m                     *core.Machine
+	died, isolated, first time.Duration // first is that of the first failure
+	reason                protocol.Reason
+}
+
+func newLastMember(t *testing.T, size int, end func(*sim.Sim, *sim.Node)) *lastMember {
+	s := sim.New(uint64(size))
+	clusterOf(t, s, size)
+	l := &lastMember{Sim: s, m: s.Node("n0").M, died: s.Now()}
+	s.OnEvent = func(_ *sim.Node, e *core.Event) {
+		switch {
+		case e.Kind == core.Isolated:
+			l.isolated = s.Now()
+		case e.After.State == wire.Failed && l.first == 0:
+			l.first, l.reason = s.Now(), e.Reason
+		}
+	}
+	for _, n := range s.Nodes()[1:] {
+		end(s, n)
+	}
+	return l
+}
+
+func (l *lastMember) wantAlone(t *testing.T, after time.Duration) {
+	t.Helper()
+	l.Run(l.died + after)
+	if l.m.Len() != 1 || !l.m.Isolated() {
+		t.Errorf("%d members: after %v %d are live, isolated %v", len(l.Nodes()), after, l.m.Len(), l.m.Isolated())
+	}
+}
+
+// The last member declares the others failed after 30 periods without a packet.
+// It reports its isolation before, and stays isolated.
+func TestLastMember(t *testing.T) {
+	for _, size := range []int{2, 3, 12, 60} {
+		l := newLastMember(t, size, (*sim.Sim).Vanish)
+		l.Run(l.died + 29*time.Second)
+		if l.first != 0 || l.isolated == 0 || l.isolated > l.died+8*time.Second {
+			t.Errorf("%d members: isolated at %v, and a failure at %v", size, l.isolated-l.died, l.first-l.died)
+		}
+		l.wantAlone(t, 35*time.Second)
+		l.wantAlone(t, 2*time.Hour)
+	}
+}
+
+// If the ports of the others refuse connections, the last member need not wait.
+func TestLastMemberOfClosedPorts(t *testing.T) {
+	for _, size := range []int{2, 3, 12, 60} {
+		l := newLastMember(t, size, (*sim.Sim).Crash)
+		l.wantAlone(t, 15*time.Second)
+		if l.isolated == 0 || l.isolated > l.first || l.reason != protocol.PortClosed {
+			t.Errorf("%d members: isolated at %v, and failed at %v because of %v", size, l.isolated, l.first, l.reason)
+		}
+		t.Logf("%d members: alone after %v", size, l.first-l.died)
+		l.wantAlone(t, 10*time.Minute)
+	}
+}
+
+// A node that was cut off from many members for a minute sees all of them again
+// within seconds. They need not refute what it decided alone.
+func TestReturnFromSolitude(t *testing.T) {
+	effort.Long(t)
+	const size = 60
+	s := sim.New(5)
+	clusterOf(t, s, size)
+	s.Run(s.Now() + 10*time.Second)
+	n := s.Node("n9")
+	s.Net.Partition([]string{"n9"})
+	s.Run(s.Now() + time.Minute)
+	if n.M.Len() != 1 {
+		t.Fatalf("after a minute alone %d are live", n.M.Len())
+	}
+	refuted, states := 0, map[wire.State]int{}
+	s.OnEvent = func(x *sim.Node, e *core.Event) {
+		if x != n && e.Kind == core.LocalChanged {
+			refuted++
+		}
+		if x == n && e.Kind == core.Changed && e.Private {
+			states[e.After.State]++
+		}
+	}
+	s.Net.Heal()
+	healed := s.Now()
+	if !s.RunUntil(healed+10*time.Second, func() bool { return sim.Disagreement(s) == "" }) {
+		t.Errorf("10 s after the cut: %s", sim.Disagreement(s))
+	}
+	if refuted > 10 {
+		t.Errorf("%d members had to refute a suspicion", refuted)
+	}
+	if states[wire.Suspect] < size/2 {
+		t.Errorf("the members returned as %v, want suspects first", states)
+	}
+}
+
+// Two members find each other within seconds after each cut.
+func TestTwoMembersAfterCuts(t *testing.T) {
+	s := sim.New(7)
+	clusterOf(t, s, 2)
+	for cut := range 5 {
+		s.Net.Partition([]string{"n0"})
+		s.Run(s.Now() + time.Minute)
+		if a, b := s.Node("n0").M.Len(), s.Node("n1").M.Len(); a != 1 || b != 1 {
+			t.Errorf("cut %d: %d and %d are live", cut, a, b)
+		}
+		s.Net.Heal()
+		if !s.RunUntil(s.Now()+5*time.Second, func() bool { return sim.Disagreement(s) == "" }) {
+			t.Errorf("5 s after cut %d: %s", cut, sim.Disagreement(s))
+		}
+		s.Run(s.Now() + 10*time.Second)
+	}
+}
+
+// Of two members, one does not receive the packets of the other. It cannot tell
+// that from a failure, but it waits. The other receives packets and declares
+// nothing failed.
+func TestOneWayBetweenTwo(t *testing.T) {
+	s := sim.New(7)
+	clusterOf(t, s, 2)
+	s.Net.Block("n0", "n1")
+	cut := s.Now()
+	var failures []string
+	s.OnEvent = func(n *sim.Node, e *core.Event) {
+		if e.Kind == core.Changed && e.After.State == wire.Failed {
+			failures = append(failures, fmt.Sprint(n.Name, " at ", (s.Now()-cut).Round(time.Second)))
+		}
+	}
+	s.Run(cut + 25*time.Second)
+	if len(failures) > 0 {
+		t.Errorf("declared the other failed: %v", failures)
+	}
+	s.Run(cut + 10*time.Minute)
+	if m, _ := s.Node("n0").M.Member("n1"); m.State == wire.Failed {
+		t.Errorf("n0 receives packets of n1, and declared it failed: %v", failures)
+	}
+	s.Net.Heal()
+	if !s.RunUntil(s.Now()+10*time.Second, func() bool { return sim.Disagreement(s) == "" }) {
+		t.Error(sim.Disagreement(s))
+	}
+}
+
+// A survivor that shows a member as failed hears a new suspicion of it, with another
+// description. Its users learn the description too: each change begins where the last
+// one ended.
+func TestChangesOfFailedMembersAreSeamless(t *testing.T) {
+	for _, state := range []wire.State{wire.Alive, wire.Suspect, wire.Failed, wire.Left} {
+		for _, epoch := range []uint64{1, 2} {
+			b := newBench(t)
+			b.meet("b", "c", "d")
+			seen := map[string]wire.Member{}
+			follow := func() {
+				for _, e := range b.events {
+					if e.Kind != core.Changed {
+						continue
+					}
+					if last, ok := seen[e.After.Name]; ok && last != e.Before {
+						t.Errorf("%v: a change begins at %+v, and the last one ended at %+v", state, e.Before, last)
+					}
+					seen[e.After.Name] = e.After
+				}
+				b.events = nil
+			}
+			b.tickByTick(b.now+40*time.Second, follow)
+			if seen["c"].State != wire.Failed {
+				t.Fatalf("a silent member is %+v", seen["c"])
+			}
+			u := claim("c", 8, state, "x")
+			u.Meta, u.Epoch = "new", epoch
+			b.gossip("x", u)
+			follow()
+			if got := seen["c"]; got.Meta != "new" || got.Incarnation != 8 {
+				t.Errorf("%v: the users see %+v", state, got)
+			}
+			b.tickByTick(b.now+20*time.Second, follow)
+			b.gossip("x", claim("c", 9, wire.Alive, ""))
+			follow()
+		}
+	}
+}

@@ -1,0 +1,136 @@
+package core_test
+
+import (
+	"testing"
+	"time"
+
+	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/effort"
+	"github.com/swim-go/swim/internal/sim"
+	"github.com/swim-go/swim/wire"
+)
+
+// A process that was paused until the others declared it failed is told so
+// within seconds of its return, and no other member is.
+func TestPausedMemberIsTold(t *testing.T) {
+	for _, size := range []int{2, 3, 10, 40} {
+		for _, pause := range []time.Duration{35 * time.Second, 5 * time.Minute} {
+			s := sim.New(uint64(size))
+			clusterOf(t, s, size)
+			told := map[string]int{}
+			s.OnEvent = func(n *sim.Node, e *core.Event) {
+				if e.Kind == core.DeclaredFailed {
+					told[n.Name]++
+				}
+			}
+			n := s.Node("n1")
+			s.Freeze(n)
+			s.Run(s.Now() + pause)
+			s.Release(n)
+			s.Run(s.Now() + 10*time.Second)
+			if told["n1"] != 1 || len(told) != 1 {
+				t.Errorf("%d members, paused for %v: told %v", size, pause, told)
+			}
+		}
+	}
+}
+
+// That holds also for a pause that hardly sufficed: then the member refutes the
+// suspicion before it hears of the verdict.
+func TestBrieflyPausedMemberIsTold(t *testing.T) {
+	for _, size := range []int{3, 4, 7, 20} {
+		failures := 0
+		for seed := range uint64(20) {
+			s := sim.New(seed)
+			clusterOf(t, s, size)
+			failed, told := false, 0
+			n := s.Node("n1")
+			s.OnEvent = func(x *sim.Node, e *core.Event) {
+				failed = failed || x != n && e.After.Name == "n1" && e.After.State == wire.Failed
+				if x == n && e.Kind == core.DeclaredFailed {
+					told++
+				}
+			}
+			s.Freeze(n)
+			s.Run(s.Now() + 3*time.Second + time.Duration(seed)*300*time.Millisecond)
+			s.Release(n)
+			s.Run(s.Now() + 5*time.Second)
+			if failed {
+				failures++
+			}
+			if failed != (told == 1) || told > 1 {
+				t.Errorf("%d members, seed %d: declared failed %v, told %d times", size, seed, failed, told)
+			}
+		}
+		if failures == 0 {
+			t.Errorf("%d members: it was never declared failed", size)
+		}
+	}
+}
+
+// After a cut, at most one side has a majority, once the failures are detected.
+func TestMajorityAfterCut(t *testing.T) {
+	effort.Long(t)
+	var worst time.Duration
+	for _, test := range []struct{ size, side int }{{2, 1}, {3, 1}, {4, 2}, {5, 2}, {7, 1}, {7, 3}, {20, 10}, {31, 15}, {100, 50}} {
+		for seed := range uint64(2) {
+			s := sim.New(seed)
+			clusterOf(t, s, test.size)
+			var names []string
+			for _, n := range s.Nodes()[:test.side] {
+				names = append(names, n.Name)
+			}
+			s.Net.Partition(names)
+			cut := s.Now()
+			both := func() bool {
+				return majority(s.Nodes()[:test.side], test.size) && majority(s.Nodes()[test.side:], test.size)
+			}
+			last := cut
+			for s.Now() < cut+20*time.Second {
+				s.Run(s.Now() + 250*time.Millisecond)
+				if both() {
+					last = s.Now()
+				}
+			}
+			worst = max(worst, last-cut)
+		}
+	}
+	t.Logf("both sides had a majority for up to %v", worst)
+	if worst > 10*time.Second {
+		t.Errorf("both sides had a majority for %v", worst)
+	}
+}
+
+// majority reports whether one of the nodes regards itself as a part of one.
+func majority(nodes []*sim.Node, size int) bool {
+	for _, n := range nodes {
+		alive := 0
+		for m := range n.M.Members() {
+			if m.State == wire.Alive {
+				alive++
+			}
+		}
+		if !n.M.Isolated() && alive > size/2 {
+			return true
+		}
+	}
+	return false
+}
+
+// Who hears a refutation of a verdict from the member itself tells it of the
+// verdict, since it may only know the suspicion.
+func TestVerdictIsToldAfterItsRefutation(t *testing.T) {
+	b := newBench(t, noProbes)
+	b.meet("b", "c", "d")
+	b.gossip("c", claim("b", 0, wire.Failed, "d"))
+	b.gossip("b", claim("b", 1, wire.Alive, ""))
+	b.want("b", wire.Alive, 1)
+	for _, p := range b.packets {
+		for _, u := range p.Msg.Updates {
+			if p.To == addr("b") && u.Name == "b" && u.State == wire.Failed && u.Incarnation == 0 {
+				return
+			}
+		}
+	}
+	t.Error("it is not told")
+}

@@ -1,0 +1,182 @@
+package faults
+
+import (
+	"bytes"
+	"fmt"
+	"log/slog"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/swim-go/swim"
+	"github.com/swim-go/swim/internal/effort"
+	"github.com/swim-go/swim/swimtest"
+	"github.com/swim-go/swim/transport"
+)
+
+// ear counts the broadcasts that a node gets.
+type ear struct {
+	swim.DelegateFuncs
+	count atomic.Int64
+	heard chan string // or nil
+}
+
+func (e *ear) NotifyBroadcast(_ swim.Member, _ string, p []byte) {
+	e.count.Add(1)
+	if e.heard != nil {
+		e.heard <- string(p[:min(len(p), 10)])
+	}
+}
+
+// A member that was cut off for a minute gets each broadcast of that time, or
+// knows that it is missing.
+func TestMissedBroadcastsAreKnown(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		ears := make([]*ear, 3)
+		c := swimtest.NewCluster(t, 3, func(i int, cfg *swim.Config) {
+			quiet(i, cfg)
+			ears[i] = new(ear)
+			cfg.Delegate = ears[i]
+		})
+		time.Sleep(10 * time.Second)
+		c.Partition([]int{0, 1}, []int{2})
+		time.Sleep(time.Second)
+		for i := range 5 {
+			if err := c.Nodes[0].Broadcast(t.Context(), "keys", fmt.Append(nil, i)); err != nil {
+				t.Fatal(err)
+			}
+		}
+		time.Sleep(time.Minute)
+		c.Network.Heal()
+		c.AwaitMembers()
+		time.Sleep(5 * time.Second)
+		if heard, missed := int(ears[2].count.Load()), int(c.Nodes[2].Stats().Broadcasts.Missed); heard+missed != 5 {
+			t.Errorf("of 5 broadcasts it got %d and knows to have missed %d", heard, missed)
+		}
+	})
+}
+
+// A member that joins later gets the next broadcast of each other one as soon as
+// the rest do.
+func TestLateJoinerHearsAtOnce(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := swimtest.NewCluster(t, 3, quiet)
+		if err := c.Nodes[0].Broadcast(t.Context(), "x", []byte("one")); err != nil {
+			t.Fatal(err)
+		}
+		time.Sleep(time.Minute)
+		late := new(ear)
+		n := start(t, c.Network, "late", swim.Config{Name: "late", Delegate: late})
+		time.Sleep(11 * time.Second)
+		if err := n.Join(t.Context(), c.Nodes[0].Local().Addr); err != nil {
+			t.Fatal(err)
+		}
+		time.Sleep(time.Second)
+		if err := c.Nodes[0].Broadcast(t.Context(), "x", []byte("two")); err != nil {
+			t.Fatal(err)
+		}
+		time.Sleep(200 * time.Millisecond)
+		if got := late.count.Load(); got != 1 || n.Stats().Broadcasts.Missed != 0 {
+			t.Errorf("after 200 ms it got %d broadcasts, and missed %d", got, n.Stats().Broadcasts.Missed)
+		}
+	})
+}
+
+// gather starts nodes on sockets of this machine, and returns them with a
+// channel of the broadcasts that they get.
+func gather(t *testing.T, size int, listen func(name string) swim.Transport) ([]*swim.Node, chan string) {
+	t.Helper()
+	heard := make(chan string, 1<<16)
+	nodes := make([]*swim.Node, size)
+	for i := range nodes {
+		cfg := swim.Config{
+			Name: fmt.Sprint("n", i), Bind: "127.0.0.1:0", Delegate: &ear{heard: heard}, Logger: slog.New(slog.DiscardHandler),
+		}
+		if listen != nil {
+			cfg.Bind, cfg.Transport = "", listen(cfg.Name)
+		}
+		var err error
+		if nodes[i], err = swim.Start(cfg); err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(func() { _ = nodes[i].Close() })
+		if i > 0 {
+			if err := nodes[i].Join(t.Context(), nodes[0].Local().Addr); err != nil {
+				t.Fatal(err)
+			}
+		}
+	}
+	return nodes, heard
+}
+
+// await waits for a number of deliveries.
+func await(t *testing.T, heard chan string, want int) {
+	t.Helper()
+	limit := time.After(time.Minute)
+	for got := range want {
+		select {
+		case <-heard:
+		case <-limit:
+			t.Fatalf("%d of %d deliveries after a minute", got, want)
+		}
+	}
+}
+
+// A process sends something and ends in good order, with payloads in packets and
+// over streams.
+func TestLastWords(t *testing.T) {
+	effort.Long(t)
+	nodes, heard := gather(t, 6, nil)
+	runs := effort.Rounds(4, 12)
+	for run := range runs {
+		n, err := swim.Start(swim.Config{Name: fmt.Sprint("leaver", run), Bind: "127.0.0.1:0", Logger: slog.New(slog.DiscardHandler)})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if err := n.Join(t.Context(), nodes[0].Local().Addr); err != nil {
+			t.Fatal(err)
+		}
+		if err := n.Broadcast(t.Context(), "bye", bytes.Repeat([]byte("bye"), 1+run%2*10_000)); err != nil {
+			t.Fatal(err)
+		}
+		if err := n.Leave(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		_ = n.Close()
+	}
+	await(t, heard, runs*len(nodes))
+}
+
+// Over connections the port that a packet comes from says nothing about its
+// sender. Broadcasts are repaired all the same.
+func TestBroadcastsOverTCP(t *testing.T) {
+	effort.Long(t)
+	const size, sent = 12, 120
+	nodes, heard := gather(t, size, func(string) swim.Transport {
+		tcp, err := transport.ListenTCP(transport.TCPConfig{Bind: "127.0.0.1:0"})
+		if err != nil {
+			t.Fatal(err)
+		}
+		return lossy{tcp, new(atomic.Int64)}
+	})
+	for i := range sent {
+		if err := nodes[i%size].Broadcast(t.Context(), "x", fmt.Append(nil, i)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	await(t, heard, sent*(size-1))
+}
+
+// lossy drops every third packet.
+type lossy struct {
+	*transport.TCP
+	packets *atomic.Int64
+}
+
+func (l lossy) WritePacket(p []byte, to string) error {
+	if l.packets.Add(1)%3 == 0 {
+		return nil
+	}
+	return l.TCP.WritePacket(p, to)
+}

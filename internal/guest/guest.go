@@ -1,0 +1,67 @@
+// Package guest connects a node to a transport that makes it a member of a
+// cluster with another protocol, such as that of package interop.
+package guest
+
+import (
+	"time"
+
+	"github.com/swim-go/swim/wire"
+)
+
+const (
+	// MaxMetaBytes is the maximum length of a member's metadata in a cluster
+	// of memberlist.
+	MaxMetaBytes = 512
+	// MaxStateBytes is the maximum length of the state of a user there.
+	MaxStateBytes = 20 << 20
+)
+
+// Host is the node, as its transport sees it. Its functions can be called
+// concurrently.
+type Host struct {
+	// Name is the name of the node.
+	Name string
+	// Member returns a member as the node knows it, which may be the node
+	// itself. The other protocol leaves out fields that ours requires.
+	Member func(name string) (wire.Member, bool)
+	// Members returns all members, which the caller must not change.
+	Members func() []wire.Member
+	// Message passes a message to the user. name is that of its sender, or ""
+	// if it is not known, and addr its source.
+	Message func(name, addr string, payload []byte)
+	// Rejoin is called when a member that is not alive has responded, with the
+	// member as it was known then. The node joins it in the background, unless
+	// the member refutes that first.
+	Rejoin func(m wire.Member)
+	// LocalState and MergeState call the StateDelegate of the user. Both are
+	// nil if there is none.
+	LocalState func(join bool) []byte
+	MergeState func(from string, state []byte, join bool)
+}
+
+// Pace has settings of the other members.
+type Pace struct {
+	// SuspicionMult scales the least time before a verdict, in probe
+	// intervals, and SuspicionMaxMult the longest in relation to it.
+	SuspicionMult, SuspicionMaxMult int
+	// ForgetAfter is the time after which failed members are forgotten.
+	ForgetAfter time.Duration
+}
+
+// Transport is an optional interface of a transport that translates all
+// messages. The node then turns off what only swim nodes understand.
+type Transport interface {
+	// Meet is called once, before all other methods except Addr.
+	Meet(host Host)
+	// Join is called before the node joins the member at an address, and end
+	// afterwards. All other exchanges of member lists are periodic ones.
+	Join(to string) (end func())
+	// Pace returns the pace of the other members, which this node has to keep
+	// while one of them is no swim node.
+	Pace() Pace
+	// Foreign reports whether a live member is no swim node, as far as is known.
+	Foreign(m *wire.Member) bool
+	// Quiet returns the time since any swim node knew of a live member that is
+	// none.
+	Quiet() time.Duration
+}

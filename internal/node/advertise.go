@@ -1,0 +1,145 @@
+package node
+
+import (
+	"context"
+	"time"
+
+	"github.com/swim-go/swim/internal/core"
+)
+
+// SetAdvertise replaces the address that this node announces.
+func (n *Node) SetAdvertise(advertise string) error {
+	addr, err := n.cfg.Locate(advertise)
+	if err != nil {
+		return err
+	}
+	if len(addr) > n.cfg.MaxAddrBytes {
+		return n.cfg.Errors.Size("address", len(addr), n.cfg.MaxAddrBytes)
+	}
+	return n.input(context.Background(), func(now time.Duration) {
+		n.follows = advertise == ""
+		n.machine.SetAddr(now, addr)
+	})
+}
+
+// follower announces the address of the transport when it changes, for example because
+// the host gets another one by DHCP. To look at the interfaces of a host costs as much as
+// many pings. So it does that only after a time without a ping: while other members reach
+// this node, its address is right.
+type follower struct {
+	pinged time.Duration // when a member last pinged this node
+	next   time.Duration // the earliest time of the next look
+	looks  bool          // it is being looked at
+	last   string        // the address at the last look
+	local  bool          // it is a loopback address
+}
+
+// followInterval is the minimum time between two looks. It is shorter than the detection
+// of a failure.
+const followInterval = 2 * time.Second
+
+// localInterval is the additional time for a loopback address that is pinged. Other nodes
+// on a machine reach it there before the machine has a network, and that shows nothing.
+const localInterval = 10 * time.Second
+
+func (f *follower) found(addr string) { f.last, f.local = addr, isLoopback(addr) }
+
+// unpinged is the time without a ping after which the address is looked at. Each member
+// has a neighbour that pings it in every second period. If periods are long, this node also
+// looks between pings: a suspicion can end before the next one would come.
+func (n *Node) unpinged() time.Duration { return min(n.cfg.Machine.ProbeInterval*5/2, maxUnpinged) }
+
+const maxUnpinged = 2500 * time.Millisecond
+
+func (n *Node) followAt() time.Duration {
+	f := &n.follower
+	at := max(f.pinged+n.unpinged(), f.next)
+	if f.local {
+		at = min(at, f.next+localInterval)
+	}
+	return at
+}
+
+// follow looks at the address if it is time for that, in another goroutine: a Transport
+// may take long to tell it.
+func (n *Node) follow(now time.Duration) {
+	if now < n.followAt() {
+		return
+	}
+	n.follower.next = now + followInterval
+	if n.follower.looks {
+		return
+	}
+	n.follower.looks = true
+	n.runOnce(n.findAddress, nil)
+}
+
+// findAddress announces the address of the transport if it has changed.
+func (n *Node) findAddress() {
+	addr := ""
+	defer func() { // also if the Transport ends this goroutine
+		_ = n.input(n.context, func(now time.Duration) {
+			before := n.follower.last
+			n.follower.looks = false
+			if addr == "" || addr == before {
+				return
+			}
+			if n.follower.found(addr); n.follows && len(addr) <= n.cfg.MaxAddrBytes {
+				n.log.info("address of this host changed", "before", n.machine.Local().Addr, "addr", addr)
+				n.machine.SetAddr(now, addr)
+			}
+		})
+	}()
+	addr = n.cfg.Transport.Addr()
+}
+
+// addressCheck is the check whether other members reach this node at the address
+// that it announces. The turn guards it.
+type addressCheck struct {
+	ended     chan struct{} // closed at its end; nil if none is pending
+	unreached bool          // the result of the last one
+}
+
+// checkAddress starts a check through the node at an address, unless this node
+// is known to be reached.
+func (n *Node) checkAddress(through string) {
+	_ = n.input(n.context, func(now time.Duration) {
+		if n.machine.CheckAddress(now, through) && n.check.ended == nil {
+			n.check.ended = make(chan struct{})
+		}
+	})
+}
+
+// awaitCheck waits for the end of a pending check. It takes less than two probe
+// timeouts.
+func (n *Node) awaitCheck(ctx context.Context) {
+	var ended chan struct{}
+	if n.do(ctx, func(time.Duration) { ended = n.check.ended }) != nil || ended == nil {
+		return
+	}
+	select {
+	case <-ended:
+	case <-ctx.Done():
+	case <-n.closing:
+	}
+}
+
+// addressChecked reports the result of a check to the user, if it is news or Join
+// waits for it.
+func (n *Node) addressChecked(e *core.Event) {
+	before, waits := n.check.unreached, n.check.ended != nil
+	if waits {
+		close(n.check.ended)
+		n.check.ended = nil
+	}
+	n.check.unreached = n.machine.Unreached()
+	addr := n.machine.Local().Addr
+	switch {
+	case n.check.unreached && (!before || waits):
+		n.log.warn("announced address not reached by another member",
+			"announced", addr, "seen", printable(e.Text), "by", e.By,
+			"remedy", "set Config.Advertise to an address at which the hosts of all members reach this one")
+	case before && !n.check.unreached:
+		n.log.info("announced address reached again", "announced", addr)
+	}
+}

@@ -1,0 +1,191 @@
+package node
+
+import (
+	"context"
+	"errors"
+	"math/bits"
+	"math/rand/v2"
+	"sync/atomic"
+	"time"
+
+	"github.com/swim-go/swim/internal/core"
+)
+
+// A list of seeds may have hundreds of addresses, for example from DNS, of
+// which most are silent: their hosts are gone. A stream to such an address takes
+// seconds to fail, so only a few can be open at the same time. A packet costs
+// nothing. So if there are many seeds, each gets some packets that ask whether a
+// node runs there, and those that respond are contacted before all others. The
+// others are contacted all the same, because a firewall may block packets.
+
+const (
+	// crowd is the number of seeds from which on they get packets first, and
+	// the maximum number of silent ones to which streams are open at the same
+	// time.
+	crowd = 32
+	// maxResponsive is the maximum number of those that have responded.
+	maxResponsive = 8
+	// silentDialTime is the maximum time to open a stream to one of many
+	// seeds. It leaves time for the first retransmission of TCP.
+	silentDialTime = 2 * time.Second
+	// knocks is the number of packets to each of many seeds, and
+	// knockInterval the time between them.
+	knocks        = 4
+	knockInterval = 500 * time.Millisecond
+	// contactStep is the time after which further seeds are contacted, each
+	// time twice as many. So if the first ones respond, the others need not
+	// send their member lists.
+	contactStep = 100 * time.Millisecond
+	firstSeeds  = 3
+	// minBusyPause and maxBusyPause are the times, on average, after which a
+	// seed that is too busy is contacted again. They double in between.
+	minBusyPause = 100 * time.Millisecond
+	maxBusyPause = time.Second
+)
+
+var (
+	// errSkipped is the result of a seed that was not contacted, because
+	// enough others have accepted this node.
+	errSkipped = errors.New("swim: enough other seeds have accepted this node")
+	// errLate is the result of a seed that there was no time for.
+	errLate = errors.New("swim: no time to contact it")
+)
+
+// contacted is a seed that has accepted this node, or the reason why not.
+type contacted struct {
+	seed seed
+	err  error
+}
+
+// contact is the attempt to join one of several seeds.
+type contact struct {
+	*Node
+	how      joining
+	crowded  bool
+	enough   int // the number of seeds that have to accept this node
+	accepted atomic.Int64
+
+	silent, responsive chan struct{} // one place for each seed that is contacted
+}
+
+// contact exchanges member lists with seeds until enough of them have accepted
+// this node. The channel receives one result for each, and has room for all.
+// Seeds that are members of this cluster by then need not be contacted.
+func (n *Node) contact(ctx context.Context, seeds []seed, enough int, how joining) <-chan contacted {
+	c := &contact{
+		Node: n, how: how, enough: enough, crowded: len(seeds) > crowd,
+		silent: make(chan struct{}, crowd), responsive: make(chan struct{}, maxResponsive),
+	}
+	results := make(chan contacted, len(seeds))
+	for i, s := range seeds {
+		go func() {
+			err := c.join(ctx, s.addr, contactStep*time.Duration(bits.Len(uint(i/firstSeeds))))
+			if err == nil {
+				c.accepted.Add(1)
+			} else if !errors.Is(err, errSkipped) && !errors.Is(err, errLate) {
+				err = n.explainSeed(s, err)
+			}
+			results <- contacted{s, err}
+		}()
+	}
+	return results
+}
+
+// join joins one seed after a delay.
+func (c *contact) join(ctx context.Context, addr string, delay time.Duration) error {
+	timer := time.NewTimer(delay)
+	defer timer.Stop()
+	select {
+	case <-timer.C:
+	case <-ctx.Done():
+		return errLate
+	}
+	responded := make(chan answer, knocks)
+	places, dialTime := c.silent, time.Duration(0)
+	if c.crowded {
+		dialTime = silentDialTime
+	}
+	for sent := 0; ; sent++ {
+		if c.crowded && !c.rates.byHost && sent < knocks {
+			if err := c.knock(ctx, addr, responded); err != nil {
+				return err
+			}
+			timer.Reset(knockInterval)
+		}
+		select {
+		case places <- struct{}{}:
+			defer func() { <-places }()
+			if c.done(addr) {
+				return errSkipped
+			}
+			return c.insist(ctx, addr, dialTime)
+		case <-responded:
+			places, dialTime, sent = c.responsive, 0, knocks
+		case <-timer.C:
+		case <-ctx.Done():
+			return errLate
+		}
+	}
+}
+
+// insist joins one seed, and repeats that while it is too busy. If a whole
+// cluster starts at the same time, its first node has more requests than it can
+// answer at once.
+func (c *contact) insist(ctx context.Context, addr string, dialTime time.Duration) error {
+	for pause := minBusyPause; ; pause = min(2*pause, maxBusyPause) {
+		err := c.Node.join(ctx, addr, dialTime, c.how)
+		if !isBusy(err) || !sleep(pause/2+rand.N(pause), ctx.Done()) {
+			return err
+		}
+		if c.done(addr) {
+			return errSkipped
+		}
+	}
+}
+
+// done reports whether the seed at addr need not be contacted any more.
+func (c *contact) done(addr string) bool {
+	accepted := int(c.accepted.Load())
+	return accepted >= c.enough || accepted > 0 && c.directory.livesAt(addr)
+}
+
+// knock asks whether a node runs at addr.
+func (n *Node) knock(ctx context.Context, addr string, responded chan<- answer) error {
+	return n.input(ctx, func(now time.Duration) {
+		seq := n.machine.Knock(now, addr)
+		n.answers[seq] = waiter{ended: responded}
+		time.AfterFunc(knocks*knockInterval, func() {
+			_ = n.do(n.context, func(time.Duration) { delete(n.answers, seq) })
+		})
+	})
+}
+
+// join exchanges member lists with the member at an address. dialTime is the
+// maximum time to open a stream, or 0.
+func (n *Node) join(ctx context.Context, addr string, dialTime time.Duration, how joining) error {
+	if err := n.visit(ctx, addr); err != nil {
+		return err
+	}
+	if n.guest != nil {
+		defer n.guest.Join(addr)()
+	}
+	ended := make(chan answer, 1)
+	var seq uint32
+	err := n.input(ctx, func(now time.Duration) {
+		seq = how(n.machine, now, addr)
+		n.answers[seq] = waiter{ctx: ctx, ended: ended, dialTime: dialTime}
+		if n.guest == nil { // a ping there may make this node a member before the join
+			n.flush(nil)
+			n.machine.RequestPing(now, addr)
+		}
+	})
+	if err != nil {
+		return err
+	}
+	a := n.await(ctx, seq, ended, (*core.Machine).Abandon)
+	if a.err != nil {
+		return a.err
+	}
+	n.checkAddress(addr)
+	return n.joinState(ctx, a.by)
+}

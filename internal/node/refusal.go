@@ -1,0 +1,71 @@
+package node
+
+import (
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/swim-go/swim/internal/core"
+)
+
+// Refusal is that of the root package.
+type Refusal struct {
+	From, Reason string
+	Count        uint64
+	Last         time.Time
+}
+
+// maxRefusals is the maximum number of sources that are remembered. The one
+// that was silent for the longest time gives way, so that a flood from forged
+// addresses takes no memory.
+const maxRefusals = 32
+
+// refusals remembers the sources of rejected packets. The counters say that a
+// member has another key, and only this says which one.
+type refusals struct {
+	mu  sync.Mutex
+	all []Refusal
+}
+
+// note records a rejected packet. The reason is the name of its counter.
+func (r *refusals) note(from, reason string) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	oldest := 0
+	for i := range r.all {
+		known := &r.all[i]
+		if known.From == from && known.Reason == reason {
+			known.Count++
+			known.Last = time.Now()
+			return
+		}
+		if known.Last.Before(r.all[oldest].Last) {
+			oldest = i
+		}
+	}
+	latest := Refusal{From: strings.Clone(from), Reason: reason, Count: 1, Last: time.Now()}
+	if len(r.all) < maxRefusals {
+		r.all = append(r.all, latest)
+	} else {
+		r.all[oldest] = latest
+	}
+}
+
+// sourceOf returns the source of a message: the address for packets, and the
+// host for streams, of which each has another port.
+func sourceOf(p *core.Path, from string) string {
+	if p.Stream {
+		return hostOf(from)
+	}
+	return from
+}
+
+// Refusals returns the sources of rejected packets, the latest first.
+func (n *Node) Refusals() []Refusal {
+	n.refusals.mu.Lock()
+	defer n.refusals.mu.Unlock()
+	all := slices.Clone(n.refusals.all)
+	slices.SortFunc(all, func(a, b Refusal) int { return b.Last.Compare(a.Last) })
+	return all
+}

@@ -1,0 +1,260 @@
+package node
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"sync/atomic"
+	"syscall"
+	"time"
+
+	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/protocol"
+	"github.com/swim-go/swim/wire"
+)
+
+// All messages of Send to one member share a stream, and are written without
+// waiting for the confirmation of the one before:
+//
+//	loop ─add─▶ sendQueue ─writeMessages─▶ member
+//	loop ◀──────────── readConfirmations ◀─┘
+//
+// So a member whose port hangs occupies one stream, however many messages wait
+// for it, and the others do not notice. If the stream fails, the Machine decides
+// how and when each message is sent again.
+
+const (
+	// streamShare is the part of Limits.Streams that these streams can use.
+	// Those for broadcasts can use as many. The others are for joins, probes
+	// and member lists.
+	streamShare = 4
+	// sendLinger is the time for which a stream waits for further messages.
+	// The first one to a member does not wait: most messages are single, and
+	// the member has a place for a limited number of streams.
+	sendLinger = 100 * time.Millisecond
+	// sendPatience is the time without progress after which a stream gives
+	// way to one to another member. If none waits, the time is
+	// Limits.StreamTimeout.
+	sendPatience = time.Second
+	// sendDialTime is the maximum time to open a stream. It leaves time for
+	// two retransmissions of TCP.
+	sendDialTime = 4 * time.Second
+)
+
+var (
+	// errStuck reports a stream without progress, and errGaveWay one that
+	// was ended early because of that.
+	errStuck   = fmt.Errorf("%w, the stream hangs", errUnanswered)
+	errGaveWay = errors.New("swim: the stream made no progress and gave way to others")
+)
+
+// post queues a message for the stream to its receiver. The loop calls it.
+func (n *Node) post(to string, m *wire.Message) {
+	w, ok := n.answers[m.Seq]
+	if !ok {
+		return
+	}
+	if q := n.sends.add(w.ctx, to, m); q != nil {
+		n.run(func() { n.carry(q) })
+	}
+}
+
+// carry opens streams for a queue until no message has come for a while.
+func (n *Node) carry(q *sendQueue) {
+	for linger := false; n.sends.await(q, n.closing); linger = true {
+		confirmed, err := n.sendOver(q, linger)
+		if err == nil || confirmed > 0 && errors.Is(err, errRejected) && findCause(err) == nil {
+			// The member may close a stream that works, because it
+			// needs the place.
+			n.sends.rewind(q)
+			continue
+		}
+		if n.log.debugs() {
+			n.log.debug("sending messages over a stream failed", "to", q.to, "error", err)
+		}
+		for _, m := range n.sends.empty(q) {
+			n.failed(failure{seq: m.msg.Seq, kind: protocol.User, stream: true, err: err})
+		}
+	}
+}
+
+// sendStream is an open stream for a queue.
+type sendStream struct {
+	net.Conn
+	*sendQueue
+	moved     atomic.Int64 // the time at which the peer has taken or sent data last
+	confirmed int
+	ended     chan struct{} // closed when no more confirmations are read
+	err       error         // the reason; set before ended is closed
+}
+
+// sendOver opens a stream and sends the messages of a queue over it. It returns
+// the number of confirmed ones.
+func (n *Node) sendOver(q *sendQueue, linger bool) (confirmed int, err error) {
+	n.sends.waiting.Add(1)
+	leave, ok := n.enterStream()
+	n.sends.waiting.Add(-1)
+	if !ok {
+		return 0, ErrClosed
+	}
+	defer leave()
+	ctx, cancel := context.WithCancelCause(n.context)
+	defer cancel(nil)
+	s := &sendStream{sendQueue: q, ended: make(chan struct{}), err: errNotReturned}
+	s.touch()
+	go n.watch(ctx, s, cancel)
+
+	most := min(sendDialTime, n.cfg.StreamTimeout)
+	dialing, opened := context.WithTimeoutCause(ctx, most, fmt.Errorf("no connection within %v", most))
+	s.Conn, err = n.streams.DialStream(dialing, q.to)
+	late := context.Cause(dialing)
+	opened()
+	if err != nil {
+		n.counters.DialErrors.Add(1)
+		return 0, cmp.Or(context.Cause(ctx), error(dialError{cmp.Or(late, err)}))
+	}
+	closeConn := closeWith(ctx, s.Conn)
+	go func() {
+		defer close(s.ended)
+		s.err = n.readConfirmations(ctx, s)
+	}()
+	err = n.writeMessages(ctx, s, linger)
+	closeConn()
+	<-s.ended
+	if err == nil {
+		return s.confirmed, nil
+	}
+	return s.confirmed, cmp.Or(context.Cause(ctx), s.err) // if the peer has closed it, the read error says more
+}
+
+// enterStream waits for a place for a stream, and returns a function that frees
+// it. It returns false if the node closes.
+func (n *Node) enterStream() (leave func(), ok bool) {
+	places := []chan struct{}{n.sends.places, n.dialing}
+	for i, c := range places {
+		if c == n.dialing && len(c) == cap(c) && n.pings.replace() {
+			break
+		}
+		select {
+		case c <- struct{}{}:
+		case <-n.closing:
+			free(places[:i])
+			return nil, false
+		}
+	}
+	return func() { free(places) }, true
+}
+
+// watch ends a stream that makes no progress.
+func (n *Node) watch(ctx context.Context, s *sendStream, end context.CancelCauseFunc) {
+	for sleep(sendPatience, ctx.Done()) {
+		still := time.Since(time.Unix(0, s.moved.Load()))
+		switch {
+		case still >= n.cfg.StreamTimeout:
+			end(errStuck)
+		case still >= sendPatience && n.sends.waiting.Load() > 0:
+			end(errGaveWay)
+		}
+	}
+}
+
+// writeMessages writes the messages of a queue until all are confirmed. If
+// linger is set it waits a little for further ones. It ends before the other side
+// would end the stream, after Limits.StreamTimeout.
+func (n *Node) writeMessages(ctx context.Context, s *sendStream, linger bool) error {
+	idle := time.NewTimer(0)
+	defer idle.Stop()
+	for began := n.clock.elapsed(); ; {
+		old := n.clock.elapsed()-began > n.cfg.StreamTimeout/2
+		m, unconfirmed := n.sends.next(s.sendQueue, old)
+		if m != nil {
+			if err := n.writeMessage(ctx, s, m); err != nil {
+				return err
+			}
+			continue
+		}
+		var late <-chan time.Time
+		if !unconfirmed {
+			if !linger || old {
+				return nil
+			}
+			idle.Reset(sendLinger)
+			late = idle.C
+		}
+		select {
+		case <-s.wake:
+		case <-late:
+			return nil
+		case <-s.ended:
+			return s.err
+		}
+	}
+}
+
+// writeMessage writes one message. One that cannot be encoded holds up no other.
+func (n *Node) writeMessage(ctx context.Context, s *sendStream, m *wire.Message) error {
+	data, err := n.encodeFrame(ctx, m)
+	if err != nil && ctx.Err() == nil {
+		n.sends.confirm(s.sendQueue, m.Seq)
+		n.failed(failure{seq: m.Seq, kind: protocol.User, stream: true, err: err})
+		return nil
+	}
+	if err == nil {
+		err = n.writeFrame(s, data)
+	}
+	return err
+}
+
+func (s *sendStream) touch() { s.moved.Store(time.Now().UnixNano()) }
+
+// Write writes p in parts, to notice whether the peer takes them.
+func (s *sendStream) Write(p []byte) (written int, err error) {
+	for written < len(p) && err == nil {
+		var n int
+		n, err = s.Conn.Write(p[written:min(written+writeChunkBytes, len(p))])
+		written += n
+		s.touch()
+	}
+	return written, err
+}
+
+// readConfirmations passes the responses of the member to the loop. It returns
+// why there are no more.
+func (n *Node) readConfirmations(ctx context.Context, s *sendStream) error {
+	from := core.Path{Addr: s.to, Stream: true, Identity: peerIdentity(s.Conn)}
+	for {
+		frame, err := n.receiveFrame(s.Conn)
+		if err == nil {
+			n.countFrame(s.Conn, frame, nil)
+			if err = rejectionIn(frame.first()); err != nil {
+				frame.free()
+			}
+		}
+		if err == nil {
+			err = n.withMessage(ctx, frame, from, func(in *inbound) error {
+				if !n.sends.confirm(s.sendQueue, in.msg.Seq) {
+					return errUnanswered
+				}
+				_, err := n.submit(ctx, in)
+				return err
+			})
+		}
+		switch {
+		case isClosed(err):
+			return errRejected
+		case err != nil:
+			return err
+		}
+		s.confirmed++
+		s.touch()
+	}
+}
+
+// isClosed reports whether a peer has closed a stream.
+func isClosed(err error) bool {
+	return errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) ||
+		errors.Is(err, syscall.ECONNRESET) || errors.Is(err, syscall.EPIPE)
+}

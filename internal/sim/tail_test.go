@@ -1,0 +1,49 @@
+package sim_test
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/swim-go/swim/internal/effort"
+	"github.com/swim-go/swim/internal/protocol"
+	"github.com/swim-go/swim/internal/sim"
+)
+
+// TestFailuresHaveNoLongTail lets a host vanish in each of 20 clusters. The slowest of
+// all failures takes less than twice as long as the median until all know of it. Without
+// neighbours that probe each other (see core/neighbour.go), it takes three times as long.
+func TestFailuresHaveNoLongTail(t *testing.T) {
+	effort.Long(t)
+	for _, size := range []int{8, 32, 128} {
+		var times []time.Duration
+		for seed := range effort.Rounds(20, 50) {
+			s := sim.New(uint64(seed))
+			s.Net.Streams = true
+			for i := range size {
+				s.Start(fmt.Sprint("n", i))
+			}
+			s.Introduce(s.Nodes())
+			s.Run(30*time.Second + time.Duration(seed)*77*time.Millisecond)
+			gone, start := s.Nodes()[seed%size], s.Now()
+			s.Vanish(gone)
+			known := s.RunUntil(start+time.Minute, func() bool {
+				return !slices.ContainsFunc(s.Nodes(), func(n *sim.Node) bool {
+					m, _ := n.M.Member(gone.Name)
+					return n != gone && protocol.Live(m.State)
+				})
+			})
+			if !known {
+				t.Fatalf("seed %d: %s is not failed after a minute", seed, gone.Name)
+			}
+			times = append(times, s.Now()-start)
+		}
+		slices.Sort(times)
+		median, worst := times[len(times)/2], times[len(times)-1]
+		t.Logf("%d members: median %v, worst %v", size, median, worst)
+		if worst >= 2*median {
+			t.Errorf("%d members: the median is %v, and the worst %v", size, median, worst)
+		}
+	}
+}

@@ -1,0 +1,120 @@
+package interop
+
+import (
+	"context"
+	"net"
+	"time"
+
+	"github.com/swim-go/swim/wire"
+)
+
+// Config configures a [Transport]. The zero Config is valid.
+type Config struct {
+	// Bind is the address to listen on, such as ":7946" for all interfaces.
+	// Default: "127.0.0.1:7946".
+	Bind string
+	// Sockets carries packets and streams instead of UDP and TCP at Bind.
+	Sockets Sockets
+	// Label is the label of the cluster, if it has one. The packets of others
+	// are dropped.
+	Label string
+	// AnyLabel accepts the packets of others with any label, or none.
+	AnyLabel bool
+	// Keys are the keys of an encrypted cluster, of 16, 24 or 32 bytes. The
+	// first one encrypts, and all decrypt. See [Transport.SetKeys].
+	Keys [][]byte
+	// AcceptPlain and SendPlain are for the transition of a running cluster to
+	// encryption. They are the opposites of memberlist's GossipVerifyIncoming
+	// and GossipVerifyOutgoing.
+	AcceptPlain, SendPlain bool
+	// DelegateVersions are the least, the greatest and the spoken version of
+	// the program's own protocol, as DelegateProtocolMin, DelegateProtocolMax
+	// and DelegateProtocolVersion of memberlist. They have to suit the other
+	// members, or joins fail. Serf v0.11 has {2, 5, 4}. Default: {0, 0, 0}.
+	DelegateVersions [3]byte
+	// ProtocolVersion is the version of memberlist's protocol that this node
+	// announces to speak, from 1 to 5. Default: 2.
+	ProtocolVersion byte
+	// PacketBytes is the maximum size of a packet. Default: 1400.
+	PacketBytes int
+	// LongAddress announces an IPv4 address in 16 bytes, as members do that
+	// listen on all addresses. A process that takes the place of such a
+	// member has to do the same, or the others report a conflict.
+	LongAddress bool
+	// PlainStreams turns the compression of member lists off.
+	PlainStreams bool
+	// SuspicionMult and SuspicionMaxMult are the settings of the same name of
+	// the other members. While one of them runs memberlist, this node waits as
+	// long as they do before it declares a member failed. Swim's own timing
+	// takes a quarter of SuspicionMult as a factor. Default: 4 and 6.
+	SuspicionMult, SuspicionMaxMult int
+	// ForgetAfter is the GossipToTheDeadTime of the other members, after which
+	// this node forgets failed and departed members as well. Default: 30s.
+	ForgetAfter time.Duration
+	// Callbacks are for programs that use memberlist's own interfaces.
+	Callbacks Callbacks
+}
+
+// leastProtocol and greatestProtocol are the versions of memberlist's protocol
+// that we understand, as v0.7.0 does.
+const leastProtocol, greatestProtocol = 1, 5
+
+// Sockets are packets and streams between addresses of the form ip:port. The
+// transports of package transport implement it.
+type Sockets interface {
+	Addr() string
+	ReadPacket(p []byte) (n int, from string, err error)
+	WritePacket(p []byte, to string) error
+	DialStream(ctx context.Context, to string) (net.Conn, error)
+	AcceptStream() (net.Conn, error)
+	Close() error
+}
+
+// Callbacks have no counterpart in a swim.Delegate. They are called by the
+// goroutines that receive, so they must not block. Each may be nil.
+type Callbacks struct {
+	// Alive returns an error to ignore the announcement of a member.
+	Alive func(Peer) error
+	// Merge returns an error to refuse a join, in which the member on the other
+	// side has sent this list.
+	Merge func([]Peer) error
+	// Conflict is called when a live member's name is announced with another
+	// address, which is ignored.
+	Conflict func(existing, other Peer)
+	// AckPayload returns the payload of a response to a ping.
+	AckPayload func() []byte
+	// Claim is called for each claim in a packet. Its state is that of the
+	// claim: alive, suspect or failed.
+	Claim func(state wire.State)
+	// List is called with the number of bytes of each member list that this
+	// node sends, before compression and with the state of the user.
+	List func(bytes int)
+}
+
+// Peer is a member as memberlist describes it.
+type Peer struct {
+	Name string
+	// IP has the length in which the member announces it.
+	IP    net.IP
+	Port  uint16
+	Meta  string
+	State wire.State
+	// Versions are the least, greatest and spoken versions of memberlist's
+	// protocol, and then of the program's own.
+	Versions [versionBytes]byte
+}
+
+// Peer returns a member that the node knows.
+func (t *Transport) Peer(name string) (Peer, bool) {
+	m, ok := t.host.Member(name)
+	if !ok {
+		return Peer{}, false
+	}
+	p, err := t.peer(&m)
+	return p, err == nil
+}
+
+func (t *Transport) peer(m *wire.Member) (Peer, error) {
+	at, versions, err := t.announced(m)
+	return Peer{m.Name, at.ip, at.port, m.Meta, m.State, [versionBytes]byte([]byte(versions))}, err
+}

@@ -1,0 +1,116 @@
+package interop
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+)
+
+// Send sends a payload to the member at an address over a stream, so that it can
+// be longer than a packet. The others know this as SendReliable, and this node's
+// messages arrive in their NotifyMsg. A nil error means that it was sent, and not
+// that it has arrived: members of memberlist confirm no messages.
+func (t *Transport) Send(ctx context.Context, to string, payload []byte) error {
+	if len(payload) > maxStateBytes {
+		return fmt.Errorf("swim: a payload has %d bytes; use at most %d", len(payload), maxStateBytes)
+	}
+	conn, err := t.sockets.DialStream(ctx, to)
+	if err != nil {
+		return err
+	}
+	defer conn.Close()
+	if deadline, ok := ctx.Deadline(); ok {
+		if err := conn.SetDeadline(deadline); err != nil {
+			return err
+		}
+	}
+	_, err = conn.Write(t.wrapStream(appendUserMessage(nil, payload), true))
+	return err
+}
+
+// Gossip sends payloads to the member at an address in as few packets as they
+// fit into. Programs of memberlist pass on what they receive in this way.
+func (t *Transport) Gossip(to string, payloads ...[]byte) error {
+	c := t.compound(to)
+	for _, p := range payloads {
+		c.add(append([]byte{typeUser}, p...))
+	}
+	return c.flush()
+}
+
+// Room returns the number of bytes for the payloads in a packet. Each takes
+// PayloadOverhead more than its length.
+func (t *Transport) Room() int { return t.cfg.PacketBytes - t.overhead() - compoundHead }
+
+// PayloadOverhead is the number of bytes that are sent in a packet before each
+// payload.
+const PayloadOverhead = 3
+
+// message passes a message of another user on. Messages have no sender, so name
+// is that of the member at its source, if there is one.
+func (t *Transport) message(name, from string, payload []byte) {
+	if t.host.Message != nil {
+		payload = slices.Clone(payload)
+		t.joins.pass(func() { t.host.Message(name, from, payload) })
+	}
+}
+
+// pings has the calls of Ping that wait for a response. They are numbered from
+// 1, and the node's own requests from a random number.
+type pings struct {
+	mu      sync.Mutex
+	last    uint32
+	waiting map[uint32]chan<- []byte
+}
+
+// Ping sends a ping to an address and returns the time until the response and its
+// payload. The member need not be known, and does not respond if it has another
+// name.
+func (t *Transport) Ping(ctx context.Context, name, to string) (time.Duration, []byte, error) {
+	p, response := &t.pings, make(chan []byte, 1)
+	p.mu.Lock()
+	if p.waiting == nil {
+		p.waiting = make(map[uint32]chan<- []byte)
+	}
+	p.last++
+	seq := p.last
+	p.waiting[seq] = response
+	p.mu.Unlock()
+	defer func() {
+		p.mu.Lock()
+		delete(p.waiting, seq)
+		p.mu.Unlock()
+	}()
+	self, _ := t.host.Member(t.host.Name)
+	at, _, err := t.announced(&self)
+	if err != nil {
+		return 0, nil, err
+	}
+	began := time.Now()
+	if err := t.sockets.WritePacket(t.wrap(t.markOwn(appendPing(nil, seq, name, self.Name, at))), to); err != nil {
+		return 0, nil, err
+	}
+	select {
+	case payload := <-response:
+		return time.Since(began), payload, nil
+	case <-ctx.Done():
+		return 0, nil, fmt.Errorf("swim: no response from %q at %s: %w", name, to, ctx.Err())
+	}
+}
+
+// end passes a response to the call of Ping that waits for it.
+func (p *pings) end(r *record) bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	response, ok := p.waiting[r.seq]
+	if ok {
+		delete(p.waiting, r.seq)
+		response <- append([]byte{}, r.payload...)
+	}
+	return ok
+}
+
+// NameAt returns the name of the member at an address, or "".
+func (t *Transport) NameAt(addr string) string { return t.sources.name(addr) }

@@ -1,0 +1,112 @@
+package interop
+
+import "math"
+
+// The types of messages. Integers outside of MessagePack are in network byte
+// order.
+const (
+	typePing byte = iota
+	typeIndirectPing
+	typeAck
+	typeSuspect
+	typeAlive
+	typeDead
+	typePushPull
+	typeCompound
+	typeUser
+	typeCompressed
+	typeEncrypted
+	typeNack
+	typeChecksum
+	typeError
+)
+
+// The states of members in a push/pull.
+const (
+	stateAlive = iota
+	stateSuspect
+	stateDead
+	stateLeft
+)
+
+// record has the fields of all messages, as each of them is a map with some of
+// these. Missing ones are zero.
+type record struct {
+	seq        uint32
+	node, from string // Name in a push/pull is Node elsewhere
+	payload    []byte
+
+	incarnation uint32
+	addr        []byte
+	port        uint16
+	meta        []byte
+	versions    []byte
+	state       uint64
+
+	sourceNode string
+	target     []byte // the address, with port, of an indirect ping
+	nack, join bool
+	swim       bool   // see markField
+	quiet      uint32 // its value
+
+	rows, stateBytes uint64 // that follow the header of a push/pull
+	messageBytes     uint64 // that follow the header of a user message
+	problem          string
+
+	algorithm  uint64
+	compressed []byte
+}
+
+// record reads a map. Unknown fields are skipped, so that later versions of
+// memberlist may add some.
+func (in *input) record() (r record) {
+	for n := in.fields(); n > 0 && in.err == nil; n-- {
+		switch string(in.bytes()) {
+		case "SeqNo":
+			r.seq = uint32(in.number(math.MaxUint32))
+		case "Node", "Name":
+			r.node = string(in.bytes())
+		case "From":
+			r.from = string(in.bytes())
+		case "Payload":
+			r.payload = in.bytes()
+		case "Incarnation":
+			r.incarnation = uint32(in.number(math.MaxUint32))
+		case "Addr":
+			r.addr = in.bytes()
+		case "Port":
+			r.port = uint16(in.number(math.MaxUint16))
+		case "Meta":
+			r.meta = in.bytes()
+		case "Vsn":
+			r.versions = in.bytes()
+		case "State":
+			r.state = in.number(math.MaxUint8)
+		case "SourceNode":
+			r.sourceNode = string(in.bytes())
+		case "Target":
+			r.target = in.bytes()
+		case "Nack":
+			r.nack = in.flag()
+		case "Join":
+			r.join = in.flag()
+		case markField:
+			r.swim, r.quiet = true, uint32(in.number(math.MaxUint32))
+		case "Nodes":
+			r.rows = in.number(maxRows)
+		case "UserStateLen":
+			r.stateBytes = in.number(maxStateBytes)
+		case "UserMsgLen":
+			r.messageBytes = in.number(maxStateBytes)
+		case "Error":
+			r.problem = string(in.bytes())
+		case "Algo":
+			r.algorithm = in.number(math.MaxUint8)
+		case "Buf":
+			r.compressed = in.bytes()
+		default:
+			in.skip(0)
+		}
+	}
+	return r
+}

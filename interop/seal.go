@@ -1,0 +1,199 @@
+package interop
+
+import (
+	"bytes"
+	"compress/lzw"
+	"crypto/aes"
+	"crypto/cipher"
+	"crypto/rand"
+	"encoding/binary"
+	"errors"
+	"fmt"
+)
+
+// The outer layers of packets and streams are a label and a sealed box.
+
+const (
+	typeLabel     = 0xf4
+	maxLabelBytes = 255
+
+	// The versions of a box: in the first one, the content was padded.
+	boxPadded, boxPlain = 0, 1
+
+	nonceBytes = 12
+	boxBytes   = 1 + nonceBytes + 16 // that a box is longer than its content
+)
+
+var (
+	errSealed = errors.New("swim: the cluster is encrypted; set interop.Config.Keys")
+	errPlain  = errors.New("swim: the message is not encrypted; give all members the same keys, " +
+		"or set interop.Config.AcceptPlain for a transition")
+	errKey   = errors.New("swim: none of interop.Config.Keys opens the message")
+	errLabel = errors.New("swim: the message has another label than interop.Config.Label")
+)
+
+// SetKeys replaces the keys, as [Config].Keys describes them. To replace the key
+// of a running cluster, add the new one on all members, then put it first on all
+// of them, and then remove the old one.
+func (t *Transport) SetKeys(keys ...[]byte) error {
+	ring := make([]cipher.AEAD, len(keys))
+	for i, key := range keys {
+		block, err := aes.NewCipher(key)
+		if err != nil {
+			return fmt.Errorf("swim: key %d has %d bytes; use 16, 24 or 32", i, len(key))
+		}
+		if ring[i], err = cipher.NewGCM(block); err != nil {
+			return err
+		}
+	}
+	t.keys.Store(&ring)
+	return nil
+}
+
+// seals reports whether messages are sealed. Boxes have a random nonce, and
+// nothing protects against repeated ones.
+func (t *Transport) seals() bool { return len(*t.keys.Load()) > 0 && !t.cfg.SendPlain }
+
+// appendBox appends a box. The data in extra is authenticated as well.
+func (t *Transport) appendBox(b, content, extra []byte) []byte {
+	var nonce [nonceBytes]byte
+	_, _ = rand.Read(nonce[:]) // never fails
+	b = append(append(b, boxPlain), nonce[:]...)
+	return (*t.keys.Load())[0].Seal(b, nonce[:], content, extra)
+}
+
+// openBox returns the content of a box, which it overwrites.
+func (t *Transport) openBox(box, extra []byte) ([]byte, error) {
+	if len(box) < boxBytes || box[0] > boxPlain {
+		return nil, errKey
+	}
+	for _, key := range *t.keys.Load() {
+		content, err := key.Open(nil, box[1:1+nonceBytes], box[1+nonceBytes:], extra)
+		if err != nil {
+			continue
+		}
+		if box[0] == boxPadded {
+			if len(content) == 0 || int(content[len(content)-1]) > len(content) {
+				return nil, errMalformed
+			}
+			content = content[:len(content)-int(content[len(content)-1])]
+		}
+		return content, nil
+	}
+	return nil, errKey
+}
+
+// appendLabel appends the label, if there is one.
+func (t *Transport) appendLabel(b []byte) []byte {
+	if t.cfg.Label == "" {
+		return b
+	}
+	return append(append(b, typeLabel, byte(len(t.cfg.Label))), t.cfg.Label...)
+}
+
+// readLabel reads the label, which has to be ours.
+func (t *Transport) readLabel(in *input) error {
+	if t.cfg.AnyLabel {
+		if first := in.byte(); in.err != nil || first != typeLabel {
+			in.at = max(in.at-1, 0)
+			return in.err
+		}
+		in.next(uint64(in.byte()))
+		return in.err
+	}
+	if t.cfg.Label == "" {
+		return nil // any label is an unknown type then
+	}
+	if in.byte() != typeLabel || string(in.next(uint64(in.byte()))) != t.cfg.Label {
+		if in.err != nil {
+			return in.err
+		}
+		return errLabel
+	}
+	return nil
+}
+
+// overhead returns the number of bytes that the outer layers add to a packet.
+func (t *Transport) overhead() int {
+	n := len(t.appendLabel(nil))
+	if t.seals() {
+		n += boxBytes
+	}
+	return n
+}
+
+// wrap returns a packet with its outer layers.
+func (t *Transport) wrap(packet []byte) []byte {
+	out := t.appendLabel(make([]byte, 0, len(packet)+t.overhead()))
+	if !t.seals() {
+		return append(out, packet...)
+	}
+	return t.appendBox(out, packet, []byte(t.cfg.Label))
+}
+
+// unwrap removes the outer layers of a packet.
+func (t *Transport) unwrap(packet []byte) ([]byte, error) {
+	in := input{data: packet}
+	if err := t.readLabel(&in); err != nil {
+		return nil, err
+	}
+	packet = packet[in.at:]
+	if len(*t.keys.Load()) == 0 {
+		return packet, nil
+	}
+	content, err := t.openBox(packet, []byte(t.cfg.Label))
+	if err != nil && t.cfg.AcceptPlain {
+		return packet, nil
+	}
+	return content, err
+}
+
+// compressFrom is the length from which messages over streams are compressed,
+// which are member lists then.
+const compressFrom = 1 << 10
+
+// wrapStream returns a message over a stream with its outer layers. Only the side
+// that dials sends the label, but both authenticate it.
+func (t *Transport) wrapStream(message []byte, dialled bool) []byte {
+	if len(message) >= compressFrom && !t.cfg.PlainStreams {
+		message = compress(message)
+	}
+	var out []byte
+	if dialled {
+		out = t.appendLabel(nil)
+	}
+	if !t.seals() {
+		return append(out, message...)
+	}
+	head := binary.BigEndian.AppendUint32([]byte{typeEncrypted}, uint32(len(message)+boxBytes))
+	return t.appendBox(append(out, head...), message, append(head, t.cfg.Label...))
+}
+
+// openStream reads a box over a stream, after its type.
+func (t *Transport) openStream(in *input) ([]byte, error) {
+	if len(*t.keys.Load()) == 0 {
+		return nil, errSealed
+	}
+	size := in.next(4)
+	if in.err != nil {
+		return nil, in.err
+	}
+	extra := append(append([]byte{typeEncrypted}, size...), t.cfg.Label...)
+	box := in.next(uint64(binary.BigEndian.Uint32(size)))
+	if in.err != nil {
+		return nil, in.err
+	}
+	return t.openBox(box, extra)
+}
+
+// compress returns the compressed form of a message, or the message if that is
+// not shorter.
+func compress(message []byte) []byte {
+	var packed bytes.Buffer
+	w := lzw.NewWriter(&packed, lzw.LSB, 8)
+	_, err := w.Write(message)
+	if err = errors.Join(err, w.Close()); err != nil || packed.Len()+16 >= len(message) {
+		return message
+	}
+	return appendCompressed(make([]byte, 0, packed.Len()+16), packed.Bytes())
+}

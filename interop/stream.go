@@ -1,0 +1,331 @@
+package interop
+
+import (
+	"context"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"slices"
+
+	"github.com/swim-go/swim/internal/guest"
+	"github.com/swim-go/swim/internal/protocol"
+	"github.com/swim-go/swim/wire"
+)
+
+// A stream of memberlist carries one message each way, and so does one of ours.
+// Each message of the node is translated when it is complete.
+
+const (
+	// maxStreamBytes is the maximum size of a message over a stream, as it
+	// arrives, and maxUnpackedBytes that after decompression.
+	maxStreamBytes   = 20 << 20
+	maxUnpackedBytes = 40 << 20
+	// maxStateBytes is the maximum size of the state of a user in it.
+	maxStateBytes = guest.MaxStateBytes
+	// maxRows is the maximum number of members in it.
+	maxRows = wire.MaxUpdates
+)
+
+var (
+	errGone       = errors.New("swim: the member is not known any more")
+	errJoinsAgain = errors.New("swim: a failed member responds, and is joined again")
+	errRefused    = errors.New("swim: this node refuses the request")
+)
+
+// stream is a connection to a member, as the node sees it: send translates a
+// message of the node, and receive returns the translation of the member's.
+type stream struct {
+	net.Conn
+	t       *Transport
+	send    func(*wire.Message) error
+	receive func() (*wire.Message, error)
+
+	written  []byte // by the node, until it is a whole frame
+	unread   []byte // by the node, of the message from the member
+	received bool
+}
+
+// frameHeadBytes is the length of the length before each message of the node.
+const frameHeadBytes = 4
+
+func (s *stream) Write(p []byte) (int, error) {
+	s.written = append(s.written, p...)
+	if len(s.written) < frameHeadBytes {
+		return len(p), nil
+	}
+	size := int(binary.BigEndian.Uint32(s.written))
+	if len(s.written) < frameHeadBytes+size {
+		return len(p), nil
+	}
+	var m wire.Message
+	err := s.t.open(&m, s.written[frameHeadBytes:frameHeadBytes+size])
+	s.written = nil
+	if err == nil {
+		err = s.send(&m)
+	}
+	if err != nil {
+		return 0, err
+	}
+	return len(p), nil
+}
+
+func (s *stream) Read(p []byte) (int, error) {
+	if !s.received {
+		m, err := s.receive()
+		if err != nil {
+			return 0, err
+		}
+		s.received = true
+		if s.unread, err = s.t.seal(make([]byte, frameHeadBytes), m); err != nil {
+			return 0, err
+		}
+		binary.BigEndian.PutUint32(s.unread, uint32(len(s.unread)-frameHeadBytes))
+	}
+	if len(s.unread) == 0 {
+		return 0, io.EOF
+	}
+	n := copy(p, s.unread)
+	s.unread = s.unread[n:]
+	return n, nil
+}
+
+// DialStream opens a stream for one request of the node.
+func (t *Transport) DialStream(ctx context.Context, to string) (net.Conn, error) {
+	conn, err := t.sockets.DialStream(ctx, to)
+	if err != nil {
+		return nil, err
+	}
+	d := &dialled{t: t, conn: conn, to: to}
+	return &stream{Conn: conn, t: t, send: d.send, receive: d.receive}, nil
+}
+
+// dialled is a request of this node.
+type dialled struct {
+	t       *Transport
+	conn    net.Conn
+	to      string
+	request wire.Message
+	join    bool
+}
+
+func (d *dialled) send(m *wire.Message) (err error) {
+	d.request = *m
+	d.join = m.Kind == protocol.Sync && d.t.joins.pending(d.to)
+	var out []byte
+	switch {
+	case m.Kind == protocol.Sync:
+		out, err = d.t.appendTable(m.Updates, d.join, d.t.localState(d.join))
+	case d.announcesDeparture():
+		out, err = d.t.appendTable(m.Updates, false, nil)
+	case m.Kind == protocol.Ping || m.Kind == protocol.Compare:
+		out, err = d.t.request(m, d.to)
+	default:
+		return unsupported(m)
+	}
+	if err == nil {
+		if d.join {
+			d.t.joins.startHold()
+		}
+		_, err = d.conn.Write(d.t.wrapStream(out, true))
+	}
+	return err
+}
+
+// announcesDeparture reports whether the request is a ping with the news that
+// this node leaves. A ping has no space for it over a stream, and its ack would
+// confirm what the member has not been told. A push/pull tells it.
+func (d *dialled) announcesDeparture() bool {
+	m := &d.request
+	if m.Kind != protocol.Ping || len(m.Updates) != 1 {
+		return false
+	}
+	return m.Updates[0].Name == m.Sender.Name && m.Updates[0].State == wire.Left
+}
+
+func (d *dialled) receive() (*wire.Message, error) {
+	kind, in, err := d.t.readMessage(d.conn, false)
+	if err != nil {
+		return nil, err
+	}
+	m := &wire.Message{Seq: d.request.Seq, Target: d.request.Target}
+	switch {
+	case kind == typePushPull:
+		table, err := d.t.readTable(in)
+		if err != nil {
+			return nil, err
+		}
+		m.Sender = d.t.speaker(table.updates, d.to, true)
+		if d.request.Kind == protocol.Ping { // see announcesDeparture
+			m.Kind, *protocol.ViewDigest(m) = protocol.Ack, protocol.NoView
+			return m, nil
+		}
+		if err := d.t.checkMerge(&table, d.join); err != nil {
+			return nil, err
+		}
+		m.Kind, m.Target, m.Updates = protocol.SyncReply, "", table.updates
+		merge := func() { d.t.mergeState(m.Sender.Name, table.state, d.join) }
+		if !d.join || !d.t.joins.setMerge(d.to, merge) {
+			merge()
+		}
+		return m, nil
+	case kind == typeAck:
+		r := in.record()
+		if in.err != nil || r.seq != d.request.Seq {
+			return nil, errMalformed
+		}
+		d.t.noteHeard(d.request.Target, &r)
+		if d.t.returns(d.request.Target) {
+			return nil, errJoinsAgain
+		}
+		m.Kind, m.Sender, *protocol.ViewDigest(m) = protocol.Ack, d.t.sender(d.request.Target, d.to), protocol.NoView
+		if d.request.Kind == protocol.Compare {
+			m.Kind, m.Target = protocol.Comparison, ""
+			*protocol.Verdict(m) = protocol.WholeList
+		}
+		return m, nil
+	case kind == typeError:
+		return nil, fmt.Errorf("swim: the member reports: %.200q", in.record().problem)
+	}
+	return nil, errMalformed
+}
+
+// AcceptStream waits for the next stream of a member.
+func (t *Transport) AcceptStream() (net.Conn, error) {
+	conn, err := t.sockets.AcceptStream()
+	if err != nil {
+		return nil, err
+	}
+	a := &accepted{t: t, conn: conn}
+	return &stream{Conn: conn, t: t, send: a.send, receive: a.receive}, nil
+}
+
+// accepted is a request of a member.
+type accepted struct {
+	t      *Transport
+	conn   net.Conn
+	table  table
+	sender string
+	// state is that of this node, and news has the members in the table that it
+	// did not know. The response is from before the merge.
+	state []byte
+	news  map[string]bool
+}
+
+func (a *accepted) receive() (*wire.Message, error) {
+	kind, in, err := a.t.readMessage(a.conn, true)
+	if err != nil {
+		return nil, err
+	}
+	from := a.conn.RemoteAddr().String()
+	switch kind {
+	case typePushPull:
+		if a.table, err = a.t.readTable(in); err != nil {
+			return nil, err
+		}
+		a.state, a.news = a.t.localState(a.table.join), make(map[string]bool)
+		for i := range a.table.updates {
+			if name := a.table.updates[i].Name; !a.t.knows(name) {
+				a.news[name] = true
+			}
+		}
+		if err := a.t.checkMerge(&a.table, a.table.join); err != nil {
+			return nil, errors.Join(err, a.refuse())
+		}
+		m := &wire.Message{Kind: protocol.Sync, Seq: 1, Updates: a.table.updates}
+		m.Sender = a.t.speaker(a.table.updates, from, false)
+		a.sender = m.Sender.Name
+		return m, nil
+	case typeUser:
+		payload := in.next(in.record().messageBytes)
+		if in.err != nil {
+			return nil, in.err
+		}
+		a.t.message(a.t.sources.alone(from), from, payload)
+		return nil, io.EOF // there is no response
+	case typePing:
+		r := in.record()
+		if in.err != nil || r.node != "" && r.node != a.t.host.Name {
+			return nil, errMalformed
+		}
+		a.t.noteHeard(r.sourceNode, &r)
+		sender := a.t.sender(r.sourceNode, from)
+		return &wire.Message{Kind: protocol.Ping, Seq: r.seq, Sender: sender, Target: a.t.host.Name}, nil
+	}
+	return nil, errMalformed
+}
+
+// refuse answers a join that this node refuses. Members of memberlist answer
+// before they decide, so the other side decides for itself.
+func (a *accepted) refuse() error {
+	var updates []wire.Update
+	for _, m := range a.t.host.Members() {
+		updates = append(updates, wire.Update{Member: m})
+	}
+	out, err := a.t.appendTable(updates, a.table.join, a.state)
+	if err == nil {
+		_, err = a.conn.Write(a.t.wrapStream(out, false))
+	}
+	return err
+}
+
+func (a *accepted) send(m *wire.Message) (err error) {
+	var out []byte
+	switch {
+	case m.Kind == protocol.Ack:
+		out = a.t.markOwn(appendAck(nil, m.Seq, m.Payload))
+	case m.Kind == protocol.SyncReply && *protocol.NextRow(m) != protocol.Later:
+		// As a member of memberlist, we answer before we merge the state.
+		defer func() {
+			if err == nil {
+				a.t.mergeState(a.sender, a.table.state, a.table.join)
+			}
+		}()
+		known := slices.DeleteFunc(m.Updates, func(u wire.Update) bool { return a.news[u.Name] })
+		out, err = a.t.appendTable(known, a.table.join, a.state)
+	default: // memberlist has no refusal, and tries again later
+		return errRefused
+	}
+	if err == nil {
+		_, err = a.conn.Write(a.t.wrapStream(out, false))
+	}
+	return err
+}
+
+// readMessage reads the type of a message and returns the rest, which may not
+// have arrived yet. A request has the label before it.
+func (t *Transport) readMessage(conn net.Conn, request bool) (kind byte, rest *input, err error) {
+	return t.readInput(&input{more: conn, most: maxStreamBytes}, request)
+}
+
+func (t *Transport) readInput(in *input, request bool) (kind byte, rest *input, err error) {
+	if request {
+		if err := t.readLabel(in); err != nil {
+			return 0, nil, err
+		}
+	}
+	kind = in.byte()
+	switch {
+	case in.err != nil:
+		return 0, nil, in.err
+	case kind == typeEncrypted:
+		content, err := t.openStream(in)
+		if err != nil {
+			return 0, nil, err
+		}
+		in = &input{data: content}
+		kind = in.byte()
+	case len(*t.keys.Load()) > 0 && !t.cfg.AcceptPlain && kind != typeError:
+		return 0, nil, errPlain
+	}
+	if in.err == nil && kind == typeCompressed {
+		plain, err := decompress(in, maxUnpackedBytes)
+		if err != nil {
+			return 0, nil, err
+		}
+		in = &input{data: plain}
+		kind = in.byte()
+	}
+	return kind, in, in.err
+}

@@ -1,0 +1,168 @@
+package interop
+
+import (
+	"fmt"
+	"net"
+
+	"github.com/swim-go/swim/wire"
+)
+
+// table is what a push/pull carries: a member list and the state of a user.
+type table struct {
+	join    bool
+	updates []wire.Update
+	state   []byte
+}
+
+// readTable reads a push/pull after its type.
+func (t *Transport) readTable(in *input) (table, error) {
+	head := in.record()
+	all := table{join: head.join}
+	for range head.rows {
+		r := in.record()
+		if in.err != nil {
+			break
+		}
+		if u, ok := t.row(&r); ok {
+			all.updates = append(all.updates, u)
+		}
+	}
+	all.state = in.next(head.stateBytes)
+	return all, in.err
+}
+
+// row returns the update for a row of a member list. It returns false for one
+// that is invalid, and for an unknown member that is not alive: memberlist does
+// not enter those either, and believes the first report of a death, so we must
+// not pass one on that may be old.
+func (t *Transport) row(r *record) (wire.Update, bool) {
+	state, ok := stateOf(r.state)
+	if !ok {
+		return wire.Update{}, false
+	}
+	if _, known := t.host.Member(r.node); !known && state != wire.Alive {
+		return wire.Update{}, false
+	}
+	m, ok := t.member(r)
+	m.State = state
+	return wire.Update{Member: m}, ok
+}
+
+func (t *Transport) knows(name string) bool {
+	_, ok := t.host.Member(name)
+	return ok
+}
+
+// localState returns the state of the user, if there is one.
+func (t *Transport) localState(join bool) []byte {
+	if t.host.LocalState == nil {
+		return nil
+	}
+	return t.host.LocalState(join)
+}
+
+// appendTable appends a push/pull.
+func (t *Transport) appendTable(updates []wire.Update, join bool, state []byte) ([]byte, error) {
+	out := appendPushPull(nil, len(updates), len(state), join)
+	for i := range updates {
+		u := &updates[i]
+		at, versions, err := t.announced(&u.Member)
+		if err != nil {
+			return nil, err
+		}
+		head := len(out)
+		out = appendRow(out, u.Name, u.Meta, u.Incarnation+1, at, states[u.State], versions)
+		out = t.markMember(out, head, &u.Member)
+	}
+	out = append(out, state...)
+	if t.cfg.Callbacks.List != nil {
+		t.cfg.Callbacks.List(len(out))
+	}
+	return out, nil
+}
+
+// checkMerge asks the user whether the members in a table may join.
+func (t *Transport) checkMerge(all *table, join bool) error {
+	if err := t.checkVersions(all.updates); err != nil {
+		return err
+	}
+	if !join || t.cfg.Callbacks.Merge == nil {
+		return nil
+	}
+	var peers []Peer
+	for i := range all.updates {
+		if p, err := t.peer(&all.updates[i].Member); err == nil {
+			peers = append(peers, p)
+		}
+	}
+	if err := t.cfg.Callbacks.Merge(peers); err != nil {
+		return fmt.Errorf("swim: this node refuses the join: %w", err)
+	}
+	return nil
+}
+
+// checkVersions returns an error if a live member speaks a version that others do
+// not understand, for either half of the versions.
+func (t *Transport) checkVersions(updates []wire.Update) error {
+	members := []string{t.versions}
+	for i := range updates {
+		if u := &updates[i]; u.State == wire.Alive && len(u.Token) >= versionBytes {
+			members = append(members, u.Token[:versionBytes])
+		}
+	}
+	for half, what := range []string{"protocol", "delegate protocol"} {
+		least, greatest := byte(0), byte(255)
+		for _, v := range members {
+			least, greatest = max(least, v[3*half]), min(greatest, v[3*half+1])
+		}
+		for _, v := range members {
+			if spoken := v[3*half+2]; spoken < least || spoken > greatest {
+				return fmt.Errorf("swim: a member speaks version %d of the %s, and all members understand %d to %d",
+					spoken, what, least, greatest)
+			}
+		}
+	}
+	return nil
+}
+
+func (t *Transport) mergeState(from string, state []byte, join bool) {
+	if len(state) > 0 && t.host.MergeState != nil {
+		t.host.MergeState(from, state, join)
+	}
+}
+
+// speaker returns the sender of a member list, which does not say it. If this
+// node has dialled, it is the member at that address. Otherwise it is the one
+// that is alone on its host or in its list. If neither is clear, the node gets
+// no sender that it knows.
+func (t *Transport) speaker(updates []wire.Update, at string, dialled bool) wire.Sender {
+	host, _, _ := net.SplitHostPort(at)
+	var found, other *wire.Update
+	atHost, others := 0, 0
+	for i := range updates {
+		u := &updates[i]
+		switch there, _, _ := net.SplitHostPort(u.Addr); {
+		case dialled && u.Addr == at:
+			s := wire.Sender{Name: u.Name, Epoch: u.Epoch, Incarnation: u.Incarnation}
+			if self, _ := t.host.Member(t.host.Name); u.Name == self.Name && u.Addr != self.Addr {
+				s.Epoch++ // another process with our name
+			}
+			return s
+		case u.Name == t.host.Name || u.State != wire.Alive:
+		case there == host:
+			found = u
+			atHost++
+		default:
+			other = u
+			others++
+		}
+	}
+	switch {
+	case atHost == 1:
+	case atHost == 0 && others == 1:
+		found = other
+	default:
+		return t.sender("", at)
+	}
+	return wire.Sender{Name: found.Name, Epoch: found.Epoch, Incarnation: found.Incarnation}
+}

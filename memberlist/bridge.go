@@ -1,0 +1,159 @@
+package memberlist
+
+import (
+	"context"
+	"crypto/rand"
+	"net/netip"
+	"time"
+
+	"github.com/swim-go/swim"
+	"github.com/swim-go/swim/interop"
+	"github.com/swim-go/swim/wire"
+)
+
+// bridge is the Delegate of the node. It calls those of the program. All calls come
+// from one goroutine, so their order is that in which things happened.
+type bridge struct {
+	swim.DelegateFuncs
+	m *Memberlist
+}
+
+func (b *bridge) NotifyStart(n *swim.Node) { b.m.node = n }
+
+func (b *bridge) NotifyEvent(e swim.Event) {
+	events := b.m.config.Events
+	if events == nil {
+		return
+	}
+	n := b.m.nodeOf(e.Member)
+	if n.Name == b.m.config.Name && b.m.hidden {
+		return
+	}
+	switch e.Kind {
+	case swim.EventJoined:
+		events.NotifyJoin(n)
+	case swim.EventFailed, swim.EventLeft:
+		events.NotifyLeave(n)
+	case swim.EventUpdated:
+		events.NotifyUpdate(n)
+	}
+}
+
+func (b *bridge) NotifyMessage(from swim.Member, payload []byte) {
+	if from.Name == b.m.config.Name && b.m.passBarrier(string(payload)) {
+		return
+	}
+	if d := b.m.config.Delegate; d != nil {
+		d.NotifyMsg(payload)
+	}
+}
+
+func (b *bridge) LocalState(join bool) []byte {
+	if d := b.m.config.Delegate; d != nil {
+		return d.LocalState(join)
+	}
+	return nil
+}
+
+func (b *bridge) MergeState(_ swim.Member, state []byte, join bool) {
+	if d := b.m.config.Delegate; d != nil {
+		d.MergeRemoteState(state, join)
+	}
+}
+
+func (b *bridge) NotifyPing(member swim.Member, rtt time.Duration, payload []byte) {
+	b.m.metrics.since(time.Now().Add(-rtt), "probeNode")
+	if d := b.m.config.Ping; d != nil {
+		d.NotifyPingComplete(b.m.nodeOf(member), rtt, payload)
+	}
+}
+
+// nodeOf returns a member with its versions.
+func (m *Memberlist) nodeOf(member swim.Member) *Node {
+	p, _ := m.wire.Peer(member.Name)
+	n := nodeOf(p)
+	n.Name, n.Meta, n.State = member.Name, []byte(member.Meta), states[wire.State(member.State)]
+	if addr, err := netip.ParseAddrPort(member.Addr); err == nil && !n.Addr.Equal(addr.Addr().AsSlice()) {
+		n.Addr, n.Port = addr.Addr().AsSlice(), addr.Port() // the member has another address by now
+	}
+	return n
+}
+
+// callbacks returns what the transport asks the program. Some programs replace a
+// delegate of a running node, so each call looks for it again.
+func (m *Memberlist) callbacks() interop.Callbacks {
+	c := m.config
+	return interop.Callbacks{
+		Claim: m.metrics.claim,
+		List:  func(bytes int) { m.metrics.set(bytes, nil, "size", "local") },
+		Alive: func(p interop.Peer) error {
+			if p.Name != c.Name && c.IPMustBeChecked() {
+				if err := c.IPAllowed(p.IP); err != nil {
+					return err
+				}
+			}
+			if c.Alive == nil {
+				return nil
+			}
+			return c.Alive.NotifyAlive(nodeOf(p))
+		},
+		Conflict: func(existing, other interop.Peer) {
+			if c.Conflict != nil {
+				c.Conflict.NotifyConflict(nodeOf(existing), nodeOf(other))
+				return
+			}
+			m.log.Printf("[ERR] memberlist: Conflicting address for %s. Mine: %v:%d Theirs: %v:%d",
+				existing.Name, existing.IP, existing.Port, other.IP, other.Port)
+		},
+		Merge: func(peers []interop.Peer) error {
+			if c.Merge == nil {
+				return nil
+			}
+			nodes := make([]*Node, len(peers))
+			for i := range peers {
+				nodes[i] = nodeOf(peers[i])
+			}
+			return c.Merge.NotifyMerge(nodes)
+		},
+		AckPayload: func() []byte {
+			if c.Ping == nil {
+				return nil
+			}
+			return c.Ping.AckPayload()
+		},
+	}
+}
+
+// barrierTime is the maximum time for which a call waits for callbacks. One that is
+// made within a callback waits in vain.
+const barrierTime = time.Second
+
+// awaitEvents waits until the callbacks for everything that has happened by now
+// have returned. Programs rely on that after Create, Join and Leave. A message of
+// this node to itself is delivered after them.
+func (m *Memberlist) awaitEvents() {
+	ctx, cancel := context.WithTimeout(context.Background(), barrierTime)
+	defer cancel()
+	key, passed := rand.Text(), make(chan struct{})
+	m.mu.Lock()
+	m.barriers[key] = passed
+	m.mu.Unlock()
+	if m.node.SendPacket(ctx, m.config.Name, []byte(key)) == nil {
+		select {
+		case <-passed:
+		case <-ctx.Done():
+		}
+	}
+	m.passBarrier(key)
+}
+
+func (m *Memberlist) passBarrier(key string) bool {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	passed, ok := m.barriers[key]
+	if ok {
+		close(passed)
+		delete(m.barriers, key)
+	}
+	return ok
+}

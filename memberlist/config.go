@@ -1,0 +1,212 @@
+package memberlist
+
+import (
+	"fmt"
+	"io"
+	"log"
+	"net"
+	"os"
+	"time"
+
+	"github.com/hashicorp/go-metrics"
+)
+
+const (
+	// ProtocolVersionMin and ProtocolVersionMax are the versions of the
+	// protocol that a node can speak, and ProtocolVersion2Compatible is the
+	// default.
+	ProtocolVersionMin uint8 = 1
+
+	ProtocolVersion2Compatible = 2
+
+	ProtocolVersionMax = 5
+)
+
+// MetaMaxSize is the maximum length of a node's metadata.
+const MetaMaxSize = 512
+
+// Config configures a [Memberlist]. Begin with one of the presets, such as
+// [DefaultLANConfig].
+type Config struct {
+	// Name identifies this node and must be unique in the cluster.
+	Name string
+	// Transport carries packets and streams. Default: a [NetTransport] at
+	// BindAddr and BindPort.
+	Transport Transport
+	// Label separates clusters. Packets and streams with another label are
+	// dropped, unless SkipInboundLabelCheck is set.
+	Label                 string
+	SkipInboundLabelCheck bool
+	// BindAddr and BindPort are the address to listen on, over UDP and TCP.
+	// Create replaces a port of 0 by the one that the system has chosen.
+	BindAddr string
+	BindPort int
+	// AdvertiseAddr and AdvertisePort are the address at which other members
+	// reach this node, if it differs.
+	AdvertiseAddr string
+	AdvertisePort int
+	// ProtocolVersion is the version that this node announces to speak.
+	ProtocolVersion uint8
+	// TCPTimeout is the maximum time for a stream.
+	TCPTimeout time.Duration
+
+	// IndirectChecks is the number of members that repeat a failed probe.
+	IndirectChecks int
+	// RetransmitMult scales how often a change of a member is sent.
+	RetransmitMult int
+	// SuspicionMult and SuspicionMaxTimeoutMult scale the time that a suspect
+	// member has to respond: the least one, in probe intervals, and the longest
+	// in relation to it. If all members run over swim, a quarter of the least one
+	// is enough.
+	SuspicionMult           int
+	SuspicionMaxTimeoutMult int
+	// PushPullInterval is the time between two exchanges of the member list
+	// with another member. 0 turns them off.
+	PushPullInterval time.Duration
+	// ProbeInterval is the time between two probes, and ProbeTimeout that until
+	// one is repeated through other members.
+	ProbeInterval time.Duration
+	ProbeTimeout  time.Duration
+	// DisableTcpPings and DisableTcpPingsForNode have no effect: a probe goes
+	// over TCP too if packets get lost.
+	DisableTcpPings        bool                       //nolint:revive // the name is given
+	DisableTcpPingsForNode func(nodeName string) bool //nolint:revive // the name is given
+	// AwarenessMaxMultiplier has no effect: a node that finds itself slow is up
+	// to eight times as patient.
+	AwarenessMaxMultiplier int
+	// GossipInterval is the time between two packets of changes and broadcasts.
+	// Each time, GossipNodes members get one.
+	GossipInterval time.Duration
+	GossipNodes    int
+	// GossipToTheDeadTime is the time after which failed members are forgotten.
+	GossipToTheDeadTime time.Duration
+
+	// GossipVerifyIncoming and GossipVerifyOutgoing require encryption in each
+	// direction. Turn them off to introduce keys to a running cluster.
+	GossipVerifyIncoming bool
+	GossipVerifyOutgoing bool
+	// EnableCompression compresses member lists. Others are always understood.
+	EnableCompression bool
+	// SecretKey is the key that encrypts, of 16, 24 or 32 bytes. Keyring has all
+	// keys, and Create adds SecretKey to it.
+	SecretKey []byte
+	Keyring   *Keyring
+
+	// Delegate and the following are the callbacks of the program. Each may be
+	// nil. The versions are those of the program's own protocol: members whose
+	// ranges do not match cannot join.
+	Delegate                Delegate
+	DelegateProtocolVersion uint8
+	DelegateProtocolMin     uint8
+	DelegateProtocolMax     uint8
+	Events                  EventDelegate
+	Conflict                ConflictDelegate
+	Merge                   MergeDelegate
+	Ping                    PingDelegate
+	Alive                   AliveDelegate
+
+	// DNSConfigPath has no effect: host names are resolved by package net.
+	DNSConfigPath string
+	// LogOutput and Logger receive log lines. Set at most one. Default: standard
+	// error.
+	LogOutput io.Writer
+	Logger    *log.Logger
+	// HandoffQueueDepth has no effect: 1024 messages can wait for the Delegate.
+	HandoffQueueDepth int
+	// UDPBufferSize is the maximum size of a packet.
+	UDPBufferSize int
+	// DeadNodeReclaimTime is the time after which another process can take the
+	// name of a failed member at another address. It has no effect: a name is free
+	// as soon as its member has failed.
+	DeadNodeReclaimTime time.Duration
+	// RequireNodeNames requires that an address to send to or to join has the
+	// name of the node.
+	RequireNodeNames bool
+	// CIDRsAllowed are the networks of which members are accepted. An empty list
+	// allows all.
+	CIDRsAllowed []net.IPNet
+	// MetricLabels are added to all metrics.
+	MetricLabels []metrics.Label
+	// QueueCheckInterval is the time between two updates of the gauges.
+	QueueCheckInterval time.Duration
+	// MsgpackUseNewTimeFormat has no effect: no message has a time.
+	MsgpackUseNewTimeFormat bool
+}
+
+// DefaultLANConfig returns the settings for a local network.
+func DefaultLANConfig() *Config {
+	name, _ := os.Hostname()
+	return &Config{
+		Name:     name,
+		BindAddr: "0.0.0.0", BindPort: 7946, AdvertisePort: 7946,
+		ProtocolVersion: ProtocolVersion2Compatible,
+		TCPTimeout:      10 * time.Second,
+		IndirectChecks:  3, RetransmitMult: 4, SuspicionMult: 4, SuspicionMaxTimeoutMult: 6, AwarenessMaxMultiplier: 8,
+		PushPullInterval: 30 * time.Second, ProbeInterval: time.Second, ProbeTimeout: 500 * time.Millisecond,
+		GossipInterval: 200 * time.Millisecond, GossipNodes: 3, GossipToTheDeadTime: 30 * time.Second,
+		GossipVerifyIncoming: true, GossipVerifyOutgoing: true, EnableCompression: true,
+		DNSConfigPath:     "/etc/resolv.conf",
+		HandoffQueueDepth: 1024, UDPBufferSize: 1400, QueueCheckInterval: 30 * time.Second,
+	}
+}
+
+// DefaultWANConfig returns the settings for members in several data centres.
+func DefaultWANConfig() *Config {
+	c := DefaultLANConfig()
+	c.TCPTimeout, c.SuspicionMult, c.PushPullInterval = 30*time.Second, 6, time.Minute
+	c.ProbeInterval, c.ProbeTimeout = 5*time.Second, 3*time.Second
+	c.GossipInterval, c.GossipNodes, c.GossipToTheDeadTime = 500*time.Millisecond, 4, time.Minute
+	return c
+}
+
+// DefaultLocalConfig returns the settings for members on one host.
+func DefaultLocalConfig() *Config {
+	c := DefaultLANConfig()
+	c.TCPTimeout, c.IndirectChecks, c.RetransmitMult, c.SuspicionMult = time.Second, 1, 2, 3
+	c.PushPullInterval, c.ProbeTimeout = 15*time.Second, 200*time.Millisecond
+	c.GossipInterval, c.GossipToTheDeadTime = 100*time.Millisecond, 15*time.Second
+	return c
+}
+
+// BuildVsnArray returns the versions that this node announces.
+func (c *Config) BuildVsnArray() []uint8 {
+	return []uint8{
+		ProtocolVersionMin, ProtocolVersionMax, c.ProtocolVersion,
+		c.DelegateProtocolMin, c.DelegateProtocolMax, c.DelegateProtocolVersion,
+	}
+}
+
+// EncryptionEnabled reports whether there is a key.
+func (c *Config) EncryptionEnabled() bool { return c.Keyring != nil && len(c.Keyring.GetKeys()) > 0 }
+
+// IPMustBeChecked reports whether CIDRsAllowed restricts the members.
+func (c *Config) IPMustBeChecked() bool { return len(c.CIDRsAllowed) > 0 }
+
+// IPAllowed returns an error if CIDRsAllowed excludes an address.
+func (c *Config) IPAllowed(ip net.IP) error {
+	if !c.IPMustBeChecked() {
+		return nil
+	}
+	for _, n := range c.CIDRsAllowed {
+		if n.Contains(ip) {
+			return nil
+		}
+	}
+	return fmt.Errorf("%s is not allowed", ip)
+}
+
+// ParseCIDRs parses networks such as "10.0.0.0/8". It returns the valid ones, and
+// an error that names the others.
+func ParseCIDRs(v []string) ([]net.IPNet, error) {
+	networks := []net.IPNet{}
+	var problems problems
+	for _, text := range v {
+		_, n, err := net.ParseCIDR(text)
+		if err != nil {
+			problems = append(problems, fmt.Errorf("invalid cidr: %s", text))
+			continue
+		}
+		networks = append(networks, *n)
+	}
+	return networks, problems.orNil()
+}

@@ -1,0 +1,56 @@
+// Command conformance compares memberlist's interface over swim with the original.
+//
+//	go run . suites -runs 5    the test suites of programs that use it, over both in turn; add
+//	                           path@version for those of other packages
+//	go run . mixed -n 20       one cluster of both: joins, kills and departures
+//	go run . rolling           an encrypted cluster is replaced node by node, and back
+//	go run . stall -for 4s     a process is stopped for a while, and nobody else fails
+//	go run . survivor -n 5     all members but one are killed
+//	go run . anyaddr           members that listen on all addresses
+//	go run . loss              a fifth of all packets is lost
+//	go run . release           a program gets swim by the replace line, as from a module proxy
+//
+// It starts real processes on the loopback interface. Go has to be installed.
+package main
+
+import (
+	"flag"
+	"fmt"
+	"os"
+	"time"
+)
+
+// options are the flags of all subcommands.
+type options struct {
+	n, runs, again int
+	logs           string
+	pause, watch   time.Duration
+	arguments      []string
+}
+
+var commands = map[string]func(options) error{
+	"suites": suites, "release": release,
+	"mixed": mixed, "rolling": rolling, "stall": stall, "survivor": survivor, "anyaddr": anyAddress, "loss": loss,
+}
+
+func main() {
+	if len(os.Args) < 2 || commands[os.Args[1]] == nil {
+		fmt.Fprintln(os.Stderr, "usage: go run . suites|mixed|rolling|stall|survivor|anyaddr|loss|release [flags]")
+		os.Exit(2)
+	}
+	var o options
+	flags := flag.NewFlagSet(os.Args[1], flag.ExitOnError)
+	flags.IntVar(&o.n, "n", 0, "the number of members, or 0 for the default")
+	flags.IntVar(&o.runs, "runs", 5, "the number of times that each suite runs")
+	flags.IntVar(&o.again, "again", 20, "how often a test is repeated alone if it fails more often over swim")
+	flags.StringVar(&o.logs, "logs", "", "a folder for the output of suites that fail")
+	flags.DurationVar(&o.pause, "for", 4*time.Second, "how long a process is stopped")
+	flags.DurationVar(&o.watch, "watch", 40*time.Second, "how long a healthy cluster is watched")
+	_ = flags.Parse(os.Args[2:])
+	o.arguments = flags.Args()
+	if err := commands[os.Args[1]](o); err != nil {
+		fmt.Println("FAILED:", err)
+		os.Exit(1)
+	}
+	fmt.Println("ok")
+}

@@ -1,0 +1,216 @@
+package memberlist
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"log"
+	"net"
+	"net/netip"
+	"os"
+	"strconv"
+	"time"
+
+	"github.com/swim-go/swim"
+	"github.com/swim-go/swim/interop"
+)
+
+// Create starts a node, which is alone until [Memberlist.Join] is called or
+// another node joins it. Do not change conf afterwards.
+func Create(conf *Config) (*Memberlist, error) {
+	if err := conf.check(); err != nil {
+		return nil, err
+	}
+	m := &Memberlist{
+		config: conf, metrics: meter{conf.MetricLabels},
+		stop: make(chan struct{}), barriers: make(map[string]chan struct{}),
+	}
+	m.log = conf.logger()
+	conf.warn(m.log)
+	s, long, err := m.open()
+	if err != nil {
+		return nil, err
+	}
+	if err := m.start(s, long); err != nil {
+		_ = s.Close()
+		return nil, err
+	}
+	m.background.Go(m.gossip)
+	m.background.Go(m.measure)
+	m.awaitEvents()
+	return m, nil
+}
+
+func (c *Config) check() error {
+	switch v := c.ProtocolVersion; {
+	case v < ProtocolVersionMin:
+		return fmt.Errorf("protocol version %d is too low; use %d to %d", v, ProtocolVersionMin, ProtocolVersionMax)
+	case v > ProtocolVersionMax:
+		return fmt.Errorf("protocol version %d is too high; use %d to %d", v, ProtocolVersionMin, ProtocolVersionMax)
+	case c.LogOutput != nil && c.Logger != nil:
+		return errors.New("Config.LogOutput and Logger are both set; use one of them")
+	case len(c.Label) > LabelMaxSize:
+		return fmt.Errorf("could not use %q as a label: too long", c.Label)
+	}
+	if len(c.SecretKey) > 0 {
+		if c.Keyring == nil {
+			ring, err := NewKeyring(nil, c.SecretKey)
+			c.Keyring = ring
+			return err
+		}
+		if err := c.Keyring.AddKey(c.SecretKey); err != nil {
+			return err
+		}
+		return c.Keyring.UseKey(c.SecretKey)
+	}
+	return nil
+}
+
+func (c *Config) logger() *log.Logger {
+	switch {
+	case c.Logger != nil:
+		return c.Logger
+	case c.LogOutput != nil:
+		return log.New(c.LogOutput, "", log.LstdFlags)
+	}
+	return log.New(os.Stderr, "", log.LstdFlags)
+}
+
+// warn logs the fields that are set and have no effect.
+func (c *Config) warn(l *log.Logger) {
+	preset := DefaultLANConfig()
+	noTCP := c.DisableTcpPings || c.DisableTcpPingsForNode != nil
+	awareness := c.AwarenessMaxMultiplier != 0 && c.AwarenessMaxMultiplier != preset.AwarenessMaxMultiplier
+	resolver := c.DNSConfigPath != "" && c.DNSConfigPath != preset.DNSConfigPath
+	for _, f := range []struct {
+		name, remedy string
+		set          bool
+	}{
+		{"DisableTcpPings", "a probe goes over TCP too if packets get lost", noTCP},
+		{"AwarenessMaxMultiplier", "a slow node is up to eight times as patient", awareness},
+		{"DNSConfigPath", "host names are resolved by package net", resolver},
+		{"HandoffQueueDepth", "1024 messages can wait", c.HandoffQueueDepth > preset.HandoffQueueDepth},
+		{"DeadNodeReclaimTime", "a name is free as soon as its member has failed", c.DeadNodeReclaimTime != 0},
+		{"MsgpackUseNewTimeFormat", "no message has a time", c.MsgpackUseNewTimeFormat},
+	} {
+		if f.set {
+			l.Printf("[WARN] memberlist: Config.%s has no effect over swim: %s", f.name, f.remedy)
+		}
+	}
+}
+
+// open opens the transport. long reports whether the node announces an IPv4
+// address in 16 bytes.
+func (m *Memberlist) open() (s *sockets, long bool, err error) {
+	c := m.config
+	t := c.Transport
+	if t == nil {
+		n, err := NewNetTransport(&NetTransportConfig{
+			BindAddrs: []string{c.BindAddr}, BindPort: c.BindPort, Logger: m.log, MetricLabels: c.MetricLabels,
+		})
+		if err != nil {
+			return nil, false, fmt.Errorf("could not set up network transport: %w", err)
+		}
+		if c.BindPort == 0 {
+			c.BindPort, c.AdvertisePort = n.GetAutoBindPort(), n.GetAutoBindPort()
+			m.log.Printf("[DEBUG] memberlist: Using dynamic bind port %d", c.BindPort)
+		}
+		t = n
+	}
+	ip, port, err := t.FinalAdvertiseAddr(c.AdvertiseAddr, c.AdvertisePort)
+	if err != nil {
+		_ = t.Shutdown()
+		return nil, false, fmt.Errorf("failed to get final advertise address: %w", err)
+	}
+	aware, ok := t.(NodeAwareTransport)
+	if !ok {
+		aware = nameless{t}
+	}
+	return &sockets{
+		NodeAwareTransport: aware, addr: net.JoinHostPort(ip.String(), strconv.Itoa(port)),
+		timeout: c.TCPTimeout, metrics: m.metrics, joined: make(map[string]string), closed: make(chan struct{}),
+		nameAt: func(addr string) string { return m.wire.NameAt(addr) },
+	}, len(ip) == net.IPv6len && ip.To4() != nil, nil
+}
+
+// start starts the node of swim.
+func (m *Memberlist) start(s *sockets, long bool) (err error) {
+	c := m.config
+	c.Name = cmp.Or(c.Name, s.addr)
+	m.sockets = s
+	m.wire, err = interop.Listen(interop.Config{
+		Sockets: s, Label: c.Label, AnyLabel: c.SkipInboundLabelCheck,
+		AcceptPlain: !c.GossipVerifyIncoming, SendPlain: !c.GossipVerifyOutgoing,
+		ProtocolVersion:  c.ProtocolVersion,
+		DelegateVersions: [3]byte{c.DelegateProtocolMin, c.DelegateProtocolMax, c.DelegateProtocolVersion},
+		PacketBytes:      c.UDPBufferSize, LongAddress: long, PlainStreams: !c.EnableCompression,
+		SuspicionMult: c.SuspicionMult, SuspicionMaxMult: c.SuspicionMaxTimeoutMult, ForgetAfter: c.GossipToTheDeadTime,
+		Callbacks: m.callbacks(),
+	})
+	if err != nil {
+		return err
+	}
+	if c.Keyring != nil {
+		c.Keyring.use(func(keys [][]byte) {
+			if err := m.wire.SetKeys(keys...); err != nil {
+				m.log.Printf("[ERR] memberlist: the keys were not changed: %v", err)
+			}
+		})
+	}
+	meta, err := m.meta()
+	if err != nil {
+		return err
+	}
+	m.hidden = c.Alive != nil && c.Alive.NotifyAlive(m.self(long, meta)) != nil
+	_, err = swim.Start(swim.Config{
+		Name: c.Name, Transport: m.wire, Meta: meta, Delegate: &bridge{m: m}, Logger: logger{m.log},
+		Timing: c.timing(),
+		Limits: swim.Limits{
+			PacketBytes: min(max(c.UDPBufferSize, 1400), maxDatagramBytes/2), StreamTimeout: max(c.TCPTimeout, joinTime),
+			MemberRate: -1, SourceRate: -1, StreamRate: -1, // there are no limits in memberlist, and its programs send bursts
+		},
+	})
+	return err
+}
+
+// self returns this node as it announces itself, before it is started.
+func (m *Memberlist) self(long bool, meta string) *Node {
+	v, addr := m.config.BuildVsnArray(), netip.MustParseAddrPort(m.sockets.addr)
+	ip := net.IP(addr.Addr().AsSlice())
+	if long {
+		ip = ip.To16()
+	}
+	return &Node{
+		Name: m.config.Name, Addr: ip, Port: addr.Port(), Meta: []byte(meta),
+		PMin: v[0], PMax: v[1], PCur: v[2], DMin: v[3], DMax: v[4], DCur: v[5],
+	}
+}
+
+// meta returns the metadata that the Delegate gives now.
+func (m *Memberlist) meta() (string, error) {
+	if m.config.Delegate == nil {
+		return "", nil
+	}
+	meta := m.config.Delegate.NodeMeta(MetaMaxSize)
+	if len(meta) > MetaMaxSize {
+		return "", fmt.Errorf("Delegate.NodeMeta has returned %d bytes; the maximum is %d", len(meta), MetaMaxSize)
+	}
+	return string(meta), nil
+}
+
+// timing returns the pace of the node.
+func (c *Config) timing() swim.Timing {
+	orOff := func(d time.Duration) time.Duration {
+		if d <= 0 {
+			return -1
+		}
+		return d
+	}
+	interval := max(c.ProbeInterval, 2*time.Millisecond)
+	return swim.Timing{
+		ProbeInterval: interval, ProbeTimeout: min(max(c.ProbeTimeout, time.Millisecond), interval-time.Millisecond),
+		IndirectProbes: max(min(c.IndirectChecks, 16), 1), RetransmitMult: min(max(c.RetransmitMult, 1), 100),
+		GossipInterval: orOff(c.GossipInterval), GossipFanout: min(max(c.GossipNodes, 1), 100),
+		SyncInterval: orOff(c.PushPullInterval), SeedInterval: -1,
+	}
+}

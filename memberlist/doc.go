@@ -1,0 +1,21 @@
+// Package memberlist offers the interface of github.com/hashicorp/memberlist
+// v0.7.0 on top of swim. A program changes to it with one line in its go.mod:
+//
+//	replace github.com/hashicorp/memberlist => github.com/swim-go/swim/memberlist v0.1.0
+//
+// Its nodes are members of the same clusters as before, because they speak the
+// same protocol. So a fleet can change one process at a time, and back.
+//
+// # Differences
+//
+//   - Failures are detected by swim. While a node of the original is a member,
+//     they take as long as there. Otherwise they are detected sooner.
+//   - A node that has left cannot join again. Create a new one.
+//   - [Memberlist.Leave] after Shutdown returns an error instead of a panic.
+//   - Callbacks of [EventDelegate] and [Delegate] come from one goroutine, except
+//     GetBroadcasts, NodeMeta, and the checks of [AliveDelegate] and [MergeDelegate].
+//   - The Node that NotifyLeave gets has the State StateDead or StateLeft.
+//     Memberlist leaves it StateAlive.
+//   - Some fields of Config have no effect. Their comments say so, and [Create]
+//     logs a line for each that is set.
+package memberlist

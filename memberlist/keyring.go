@@ -1,0 +1,123 @@
+package memberlist
+
+import (
+	"bytes"
+	"errors"
+	"slices"
+	"sync"
+)
+
+// Keyring has the keys of an encrypted cluster. The first one, the primary key,
+// encrypts, and all decrypt.
+type Keyring struct {
+	mu    sync.Mutex
+	keys  [][]byte
+	users []func(keys [][]byte) // called after each change
+}
+
+// ValidateKey returns an error if a key does not have 16, 24 or 32 bytes.
+func ValidateKey(key []byte) error {
+	if n := len(key); n != 16 && n != 24 && n != 32 {
+		return errors.New("key size must be 16, 24 or 32 bytes")
+	}
+	return nil
+}
+
+// NewKeyring returns a keyring with the given keys, of which primaryKey is the
+// first. Without any, nothing is encrypted.
+func NewKeyring(keys [][]byte, primaryKey []byte) (*Keyring, error) {
+	k := new(Keyring)
+	if len(keys) == 0 && len(primaryKey) == 0 {
+		return k, nil
+	}
+	if len(primaryKey) == 0 {
+		return nil, errors.New("empty primary key not allowed")
+	}
+	for _, key := range append([][]byte{primaryKey}, keys...) {
+		if err := k.AddKey(key); err != nil {
+			return nil, err
+		}
+	}
+	return k, nil
+}
+
+// AddKey adds a key that decrypts. It does nothing if the ring has it.
+func (k *Keyring) AddKey(key []byte) error {
+	if err := ValidateKey(key); err != nil {
+		return err
+	}
+	return k.change(func() error {
+		if k.find(key) < 0 {
+			k.keys = append(slices.Clone(k.keys), slices.Clone(key))
+		}
+		return nil
+	})
+}
+
+// UseKey makes a key of the ring the one that encrypts. All members need it
+// before.
+func (k *Keyring) UseKey(key []byte) error {
+	return k.change(func() error {
+		i := k.find(key)
+		if i < 0 {
+			return errors.New("requested key is not in the keyring")
+		}
+		rest := slices.Delete(slices.Clone(k.keys), i, i+1)
+		k.keys = append([][]byte{k.keys[i]}, rest...)
+		return nil
+	})
+}
+
+// RemoveKey removes a key. It returns an error for the one that encrypts.
+func (k *Keyring) RemoveKey(key []byte) error {
+	return k.change(func() error {
+		switch i := k.find(key); {
+		case i == 0:
+			return errors.New("removing the primary key is not allowed")
+		case i > 0:
+			k.keys = slices.Delete(slices.Clone(k.keys), i, i+1)
+		}
+		return nil
+	})
+}
+
+// GetKeys returns all keys, the primary one first.
+func (k *Keyring) GetKeys() [][]byte {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	return k.keys
+}
+
+// GetPrimaryKey returns the key that encrypts, or nil.
+func (k *Keyring) GetPrimaryKey() (key []byte) {
+	if keys := k.GetKeys(); len(keys) > 0 {
+		return keys[0]
+	}
+	return nil
+}
+
+func (k *Keyring) find(key []byte) int {
+	return slices.IndexFunc(k.keys, func(other []byte) bool { return bytes.Equal(key, other) })
+}
+
+// change makes a change and tells all users of the ring. GetKeys has returned the
+// slice of keys, so a change replaces it.
+func (k *Keyring) change(f func() error) error {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	if err := f(); err != nil {
+		return err
+	}
+	for _, user := range k.users {
+		user(k.keys)
+	}
+	return nil
+}
+
+// use calls f with the keys, now and after each change.
+func (k *Keyring) use(f func(keys [][]byte)) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	k.users = append(k.users, f)
+	f(k.keys)
+}

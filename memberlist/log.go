@@ -1,0 +1,50 @@
+package memberlist
+
+import (
+	"fmt"
+	"log"
+	"net"
+	"strings"
+)
+
+// LogAddress returns an address as it stands in log lines.
+func LogAddress(addr net.Addr) string {
+	if addr == nil {
+		return LogStringAddress("")
+	}
+	return LogStringAddress(addr.String())
+}
+
+// LogConn returns the address of the other side of a stream as it stands in log
+// lines.
+func LogConn(conn net.Conn) string {
+	if conn == nil {
+		return LogAddress(nil)
+	}
+	return LogAddress(conn.RemoteAddr())
+}
+
+// LogStringAddress returns an address as it stands in log lines.
+func LogStringAddress(addr string) string {
+	if addr == "" {
+		addr = "<unknown address>"
+	}
+	return "from=" + addr
+}
+
+// logger writes the log records of the node as lines with a level, by which
+// programs filter them.
+type logger struct{ *log.Logger }
+
+func (l logger) write(level, msg string, args []any) {
+	var b strings.Builder
+	for i := 0; i+1 < len(args); i += 2 {
+		fmt.Fprintf(&b, " %v=%v", args[i], args[i+1])
+	}
+	l.Printf("[%s] memberlist: %s%s", level, msg, b.String())
+}
+
+func (l logger) Debug(msg string, args ...any) { l.write("DEBUG", msg, args) }
+func (l logger) Info(msg string, args ...any)  { l.write("INFO", msg, args) }
+func (l logger) Warn(msg string, args ...any)  { l.write("WARN", msg, args) }
+func (l logger) Error(msg string, args ...any) { l.write("ERR", msg, args) }

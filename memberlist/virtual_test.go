@@ -1,0 +1,102 @@
+package memberlist
+
+import (
+	"fmt"
+	"io"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+)
+
+// A cluster in a MockNetwork runs in virtual time, also in the tests of programs.
+func TestAClusterInVirtualTime(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var network MockNetwork
+		var members []*Memberlist
+		for i := range 5 {
+			c := DefaultLANConfig()
+			c.Name, c.LogOutput = fmt.Sprint("m", i), io.Discard
+			c.Transport = network.NewTransport(c.Name)
+			m, err := Create(c)
+			if err != nil {
+				t.Fatal(err)
+			}
+			defer m.Shutdown()
+			members = append(members, m)
+		}
+		for _, m := range members[1:] {
+			if n, err := m.Join([]string{members[0].LocalNode().Address()}); n != 1 || err != nil {
+				t.Fatal(n, err)
+			}
+		}
+		within := func(most time.Duration, alive int) {
+			t.Helper()
+			began := time.Now()
+			for _, m := range members {
+				for m.NumMembers() != alive {
+					if time.Since(began) > most {
+						t.Fatalf("after %v, %s knows %v", most, m.LocalNode(), m.Members())
+					}
+					time.Sleep(100 * time.Millisecond)
+				}
+			}
+		}
+		within(2*time.Second, 5)
+		time.Sleep(5 * time.Minute)
+		within(0, 5)
+
+		left := members[4]
+		members = members[:4]
+		if err := left.Leave(5 * time.Second); err != nil {
+			t.Error(err)
+		}
+		within(2*time.Second, 4)
+
+		_ = members[3].Shutdown()
+		members = members[:3]
+		began := time.Now()
+		within(time.Minute, 3)
+		if took := time.Since(began); took > 5*time.Second {
+			t.Errorf("a member that vanished has failed after %v; among swim nodes it takes less than 5s", took)
+		}
+	})
+}
+
+// Members have no digests of their lists, so gossip alone has to tell all of all.
+func TestAJoinStorm(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var network MockNetwork
+		var members []*Memberlist
+		const count = 48
+		for i := range count {
+			c := DefaultLANConfig()
+			c.Name, c.LogOutput = fmt.Sprint("m", i), io.Discard
+			c.Transport = network.NewTransport(c.Name)
+			m, err := Create(c)
+			if err != nil {
+				t.Fatal(err)
+			}
+			defer m.Shutdown()
+			members = append(members, m)
+		}
+		var joins sync.WaitGroup
+		for _, m := range members[1:] {
+			joins.Go(func() {
+				if _, err := m.Join([]string{members[0].LocalNode().Address()}); err != nil {
+					t.Error(err)
+				}
+			})
+		}
+		began := time.Now()
+		joins.Wait()
+		for _, m := range members {
+			for m.NumMembers() < count && time.Since(began) < time.Minute {
+				time.Sleep(50 * time.Millisecond)
+			}
+		}
+		if took := time.Since(began); took > 3*time.Second {
+			t.Errorf("all see all after %v, want less than 3s", took)
+		}
+	})
+}

@@ -1,0 +1,152 @@
+package status
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/http"
+	"time"
+
+	"github.com/swim-go/swim/internal/control"
+	"github.com/swim-go/swim/query"
+	"github.com/swim-go/swim/tags"
+)
+
+// Control responds to the requests of Handler, and to those that change
+// something. There is no password: serve it on a Unix socket that only
+// operators can open, and never on a network. The command swim is its client.
+func (s *Status) Control() http.Handler {
+	mux := s.routes()
+	mux.HandleFunc("GET /v1/examine", s.serveExamine)
+	handle(mux, "POST /v1/join", func(ctx context.Context, r *control.Join) (any, error) {
+		return struct{}{}, s.node.Join(ctx, r.Seeds...)
+	})
+	handle(mux, "POST /v1/leave", func(ctx context.Context, _ *struct{}) (any, error) {
+		return struct{}{}, s.node.Leave(ctx)
+	})
+	handle(mux, "POST /v1/ping", func(ctx context.Context, r *control.Ping) (any, error) {
+		took, err := s.node.Ping(ctx, r.Name)
+		return control.Pong{RTT: took}, err
+	})
+	handle(mux, "POST /v1/tags", func(_ context.Context, r *control.Tags) (any, error) {
+		meta := s.node.Local().Meta
+		for key, value := range r.Set {
+			meta = tags.Set(meta, key, value)
+		}
+		return tags.Decode(meta), s.node.SetMeta(meta)
+	})
+	handle(mux, "POST /v1/broadcast", func(ctx context.Context, r *control.Broadcast) (any, error) {
+		return struct{}{}, s.node.Broadcast(ctx, r.Channel, []byte(r.Payload))
+	})
+	mux.HandleFunc("POST /v1/query", s.serveQuery)
+	mux.HandleFunc("POST /v1/keys", s.serveKeys)
+	return mux
+}
+
+// badRequest is an error of the client.
+type badRequest struct{ error }
+
+func invalid(format string, args ...any) error {
+	return badRequest{fmt.Errorf("swim: "+format, args...)}
+}
+
+// maxBody is the maximum size of a request.
+const maxBody = 2 << 20
+
+func read[T any](w http.ResponseWriter, r *http.Request) (*T, error) {
+	request := new(T)
+	in := json.NewDecoder(http.MaxBytesReader(w, r.Body, maxBody))
+	in.DisallowUnknownFields()
+	if err := in.Decode(request); err != nil {
+		return nil, invalid("the request is not valid JSON for this path: %w", err)
+	}
+	return request, nil
+}
+
+// handle adds a request with one response.
+func handle[T any](mux *http.ServeMux, pattern string, do func(context.Context, *T) (any, error)) {
+	mux.HandleFunc(pattern, func(w http.ResponseWriter, r *http.Request) {
+		request, err := read[T](w, r)
+		if err != nil {
+			respond(w, nil, err)
+			return
+		}
+		value, err := do(r.Context(), request)
+		respond(w, value, err)
+	})
+}
+
+// serveExamine examines the cluster. The parameter "wait" is the maximum time
+// to wait for each round of answers.
+func (s *Status) serveExamine(w http.ResponseWriter, r *http.Request) {
+	wait := askTime
+	if text := r.URL.Query().Get("wait"); text != "" {
+		var err error
+		if wait, err = time.ParseDuration(text); err != nil || wait <= 0 {
+			respond(w, nil, invalid("wait=%q is not a positive duration, such as 2s", text))
+			return
+		}
+	}
+	report, err := s.Examine(r.Context(), wait)
+	respond(w, report, err)
+}
+
+var errNoQueries = errors.New("swim: this program was started without queries; pass some to status.New")
+
+func (s *Status) serveQuery(w http.ResponseWriter, r *http.Request) {
+	request, err := read[control.Query](w, r)
+	if err == nil && s.queries == nil {
+		err = errNoQueries
+	}
+	if err == nil && len(request.Tags)%2 != 0 {
+		err = invalid("tags needs pairs of key and value")
+	}
+	if err != nil {
+		respond(w, nil, err)
+		return
+	}
+	ctx := r.Context()
+	if request.Timeout > 0 {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, request.Timeout)
+		defer cancel()
+	}
+	var options []query.Option
+	if len(request.To) > 0 {
+		options = append(options, query.To(request.To...))
+	}
+	for i := 0; i < len(request.Tags); i += 2 {
+		options = append(options, query.Tagged(request.Tags[i], request.Tags[i+1]))
+	}
+	out := newLines(w)
+	for a := range s.queries.Ask(ctx, request.Name, []byte(request.Payload), options...) {
+		answer := control.Answer{From: a.From.Name, Payload: string(a.Payload)}
+		if a.Err != nil {
+			answer.Error = a.Err.Error()
+		}
+		if !out.write(answer) {
+			return
+		}
+	}
+}
+
+// lines writes a response of one JSON value on each line, as they come.
+type lines struct {
+	encoder *json.Encoder
+	control *http.ResponseController
+}
+
+func newLines(w http.ResponseWriter) *lines {
+	w.Header().Set("Content-Type", "application/x-ndjson")
+	w.Header().Set("Cache-Control", "no-store")
+	l := &lines{json.NewEncoder(w), http.NewResponseController(w)}
+	_ = l.control.SetWriteDeadline(time.Time{}) // it lasts as long as the client listens
+	_ = l.control.Flush()
+	return l
+}
+
+// write returns false if the client has gone.
+func (l *lines) write(value any) bool {
+	return l.encoder.Encode(value) == nil && l.control.Flush() == nil
+}

@@ -1,0 +1,34 @@
+package status_test
+
+import (
+	"fmt"
+	"io"
+	"net/http"
+	"net/http/httptest"
+
+	"github.com/swim-go/swim"
+	"github.com/swim-go/swim/ops/status"
+	"github.com/swim-go/swim/query"
+)
+
+func ExampleNew() {
+	queries := query.New(nil)
+	node, err := swim.Start(swim.Config{Bind: "127.0.0.1:0", Delegate: queries.Delegate()})
+	if err != nil {
+		fmt.Println(err)
+		return
+	}
+	defer node.Close()
+	server := httptest.NewServer(status.New(node, queries, status.Options{}).Handler())
+	defer server.Close()
+
+	response, err := http.Get(server.URL + "/readyz")
+	if err != nil {
+		fmt.Println(err)
+		return
+	}
+	defer response.Body.Close()
+	body, _ := io.ReadAll(response.Body)
+	fmt.Printf("%s: %s", response.Status, body)
+	// Output: 200 OK: ready
+}

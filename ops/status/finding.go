@@ -1,0 +1,106 @@
+package status
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/swim-go/swim"
+)
+
+// Finding is one problem.
+type Finding struct {
+	// Kind is one word, such as "LINK".
+	Kind string `json:"kind"`
+	// Text names the problem and the member, and Next the remedy.
+	Text string `json:"text"`
+	Next string `json:"next"`
+	// Members are the members concerned.
+	Members []string `json:"members,omitempty"`
+	// Note is set if nothing has to be done at once.
+	Note bool `json:"note,omitempty"`
+}
+
+// rules are the checks of a report, the worst problem first. A rule that
+// explains something sets it aside, so that no later one reports it again.
+var rules = []func(*examination){
+	findConflicts, findIsolated, findSplit, findOutage, findFailed, findSilent, findSuspects,
+	findBadHosts, findBadLinks, findBlockedStreams, findForeign, findKeys, findClocks,
+	findDelayed, findStalled, findFull, findSettings, findVersions, findMute,
+}
+
+// diagnose returns the problems in a report.
+func diagnose(r *Report) []Finding {
+	e := &examination{Report: r, members: make(map[string]*swim.Peer), links: badLinks(r)}
+	for i := range r.Members {
+		e.members[r.Members[i].Name] = &r.Members[i]
+	}
+	for _, rule := range rules {
+		rule(e)
+	}
+	slices.SortStableFunc(e.found, func(a, b Finding) int { return cmp.Compare(rank(a), rank(b)) })
+	return append([]Finding{}, e.found...) // [] in JSON, not null
+}
+
+// rank puts notes last.
+func rank(f Finding) int {
+	if f.Note {
+		return 1
+	}
+	return 0
+}
+
+// examination is the work on one report.
+type examination struct {
+	*Report
+	members map[string]*swim.Peer
+	links   []badLink
+	found   []Finding
+}
+
+func (e *examination) find(kind, text, next string, members ...string) {
+	e.found = append(e.found, Finding{Kind: kind, Text: text, Next: next, Members: members})
+}
+
+func (e *examination) note(kind, text, next string, members ...string) {
+	e.found = append(e.found, Finding{Kind: kind, Text: text, Next: next, Members: members, Note: true})
+}
+
+// addr returns the address of a member, or its name if it is unknown.
+func (e *examination) addr(name string) string {
+	if m := e.members[name]; m != nil {
+		return m.Addr
+	}
+	return name
+}
+
+func (e *examination) live(name string) bool {
+	m := e.members[name]
+	return m != nil && (m.State == swim.Alive || m.State == swim.Suspect)
+}
+
+// badLink is a pair of live members of which at least one hardly hears the
+// other.
+type badLink struct {
+	a, b           string // in this order
+	direct, probed int    // of the worse direction
+}
+
+// badLinks returns each pair once.
+func badLinks(r *Report) (links []badLink) {
+	for _, v := range r.Views {
+		for _, p := range v.Peers {
+			if !p.Degraded || p.State != swim.Alive {
+				continue
+			}
+			l := badLink{min(v.Name, p.Name), max(v.Name, p.Name), p.Direct, p.Probed}
+			i := slices.IndexFunc(links, func(o badLink) bool { return o.a == l.a && o.b == l.b })
+			switch {
+			case i < 0:
+				links = append(links, l)
+			case l.direct < links[i].direct:
+				links[i] = l
+			}
+		}
+	}
+	return links
+}

@@ -1,0 +1,142 @@
+package status
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"net/http"
+	"time"
+
+	"github.com/swim-go/swim"
+	"github.com/swim-go/swim/internal/control"
+	"github.com/swim-go/swim/ops/metrics"
+	"github.com/swim-go/swim/tags"
+)
+
+// aliveTime is the time within which the node has to react for /livez.
+const aliveTime = time.Second
+
+// Handler responds to the read-only requests in the package comment.
+func (s *Status) Handler() http.Handler { return s.routes() }
+
+func (s *Status) routes() *http.ServeMux {
+	mux := http.NewServeMux()
+	mux.HandleFunc("GET /{$}", s.servePage)
+	mux.HandleFunc("GET /v1/cluster", func(w http.ResponseWriter, r *http.Request) {
+		report, err := s.Report(r.Context())
+		respond(w, report, err)
+	})
+	mux.HandleFunc("GET /v1/info", func(w http.ResponseWriter, r *http.Request) {
+		respond(w, s.view(r.Context(), viewRequest{}), nil)
+	})
+	mux.HandleFunc("GET /v1/members", func(w http.ResponseWriter, _ *http.Request) { respond(w, s.members(), nil) })
+	mux.HandleFunc("GET /v1/events", s.serveEvents)
+	mux.HandleFunc("GET /livez", s.serveAlive)
+	mux.HandleFunc("GET /readyz", s.serveReady)
+	mux.Handle("GET /metrics", metrics.Handler(s.node))
+	return mux
+}
+
+// respond writes a value or an error as JSON.
+func respond(w http.ResponseWriter, value any, err error) {
+	w.Header().Set("Content-Type", "application/json")
+	w.Header().Set("Cache-Control", "no-store")
+	if err != nil {
+		w.WriteHeader(statusOf(err))
+		value = failure{err.Error()}
+	}
+	_ = json.NewEncoder(w).Encode(value) // the client has gone
+}
+
+// failure is the response to a request that failed.
+type failure struct {
+	Error string `json:"error"`
+}
+
+func statusOf(err error) int {
+	switch {
+	case errors.Is(err, swim.ErrClosed):
+		return http.StatusServiceUnavailable
+	case errors.Is(err, swim.ErrUnknownMember):
+		return http.StatusNotFound
+	case errors.As(err, new(badRequest)):
+		return http.StatusBadRequest
+	}
+	return http.StatusBadGateway
+}
+
+// serveEvents writes one event on each line: first an EventJoined for each
+// member that takes part.
+func (s *Status) serveEvents(w http.ResponseWriter, r *http.Request) {
+	ctx, cancel := context.WithCancel(r.Context())
+	defer cancel()
+	out := newLines(w)
+	for e := range s.node.Events(ctx) {
+		e.Member.Meta = s.visible(e.Member.Meta)
+		if !out.write(control.Change{At: time.Now(), Event: e}) {
+			return
+		}
+	}
+}
+
+// serveAlive reports whether the node works. That says nothing about the
+// cluster: a restart of this process would not help a cluster with a problem.
+func (s *Status) serveAlive(w http.ResponseWriter, _ *http.Request) {
+	worked := make(chan struct{})
+	go func() { // Stats waits for the node
+		s.node.Stats()
+		close(worked)
+	}()
+	select {
+	case <-s.node.Done():
+		unavailable(w, "the node has stopped: "+s.node.Err().Error())
+	case <-worked:
+		_, _ = w.Write([]byte("alive\n"))
+	case <-time.After(aliveTime):
+		unavailable(w, "the node did not react within "+aliveTime.String())
+	}
+}
+
+// serveReady reports whether the node has been ready once and has not left. It
+// does not follow Ready afterwards: a firewall rule for the port of the cluster
+// would take all replicas of a service out of service at once. With the
+// parameter "now" it does follow.
+func (s *Status) serveReady(w http.ResponseWriter, r *http.Request) {
+	ended, cancel := context.WithCancel(context.Background())
+	cancel() // Ready answers at once
+	_, now := r.URL.Query()["now"]
+	err := s.node.Ready(ended)
+	if err == nil {
+		s.ready.Store(true)
+	}
+	gone := s.node.Local().State == swim.Left || s.node.Err() != nil
+	if err != nil && (now || gone || !s.ready.Load()) {
+		unavailable(w, err.Error())
+		return
+	}
+	_, _ = w.Write([]byte("ready\n"))
+}
+
+func unavailable(w http.ResponseWriter, reason string) {
+	http.Error(w, reason, http.StatusServiceUnavailable)
+}
+
+// members returns all members that this node knows, itself included.
+func (s *Status) members() []swim.Peer {
+	members := append(s.node.Peers(), swim.Peer{Member: s.node.Local(), Since: s.started})
+	for i := range members {
+		members[i].Meta = s.visible(members[i].Meta)
+	}
+	sortMembers(members)
+	return members
+}
+
+// visible returns metadata without the tags to hide.
+func (s *Status) visible(meta string) string {
+	for _, key := range s.options.Hide {
+		if tags.Get(meta, key) != "" {
+			meta = tags.Set(meta, key, "")
+		}
+	}
+	return meta
+}

@@ -1,0 +1,89 @@
+package status
+
+import (
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/swim-go/swim"
+	"github.com/swim-go/swim/internal/control"
+)
+
+const (
+	// maxChanges is the number of events that are kept.
+	maxChanges = 100
+	// sampleInterval is the time between two samples of the counters, and
+	// maxSamples is their number: those of the last minute.
+	sampleInterval = 10 * time.Second
+	maxSamples     = 7
+	// conflictTime is the time for which a name conflict is reported after
+	// the last encounter.
+	conflictTime = time.Minute
+)
+
+// history is the recent past of a node. Most problems show in changes,
+// not in totals since the start.
+type history struct {
+	mu       sync.Mutex
+	changes  []control.Change // the latest last
+	samples  []sample         // the latest last
+	conflict control.Change
+}
+
+type sample struct {
+	at      time.Time
+	stalled time.Duration
+}
+
+func (h *history) note(e *swim.Event) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	c := control.Change{At: time.Now(), Event: *e}
+	if len(h.changes) == maxChanges {
+		h.changes = slices.Delete(h.changes, 0, 1)
+	}
+	h.changes = append(h.changes, c)
+	if e.Kind == swim.EventConflict {
+		h.conflict = c
+	}
+}
+
+func (h *history) sample(s swim.Stats) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if len(h.samples) == maxSamples {
+		h.samples = slices.Delete(h.samples, 0, 1)
+	}
+	h.samples = append(h.samples, sample{time.Now(), s.Stalled})
+}
+
+// latest returns the events, the latest first.
+func (h *history) latest() []control.Change {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	changes := slices.Clone(h.changes)
+	slices.Reverse(changes)
+	return changes
+}
+
+// stalled returns the share of the last minute in which the process did not
+// run.
+func (h *history) stalled(now swim.Stats) float64 {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	first := h.samples[0]
+	// A single stall soon after the start is no large share of a short
+	// time.
+	return (now.Stalled - first.stalled).Seconds() / max(time.Since(first.at), time.Minute).Seconds()
+}
+
+// conflicting returns the address of another process with the name of this
+// node.
+func (h *history) conflicting() string {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if h.conflict.At.IsZero() || time.Since(h.conflict.At) > conflictTime {
+		return ""
+	}
+	return h.conflict.Member.Addr
+}

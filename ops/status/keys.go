@@ -1,0 +1,146 @@
+package status
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/http"
+	"sync"
+	"time"
+
+	"github.com/swim-go/swim"
+	"github.com/swim-go/swim/internal/control"
+	"github.com/swim-go/swim/security"
+)
+
+const (
+	// keyQuestion is the name of the question that takes one step of a
+	// rotation.
+	keyQuestion = "swim/keys"
+	// stepTime is the maximum time for one step at all members.
+	stepTime = 10 * time.Second
+	// drainTime is the time between the last message with the old key and
+	// its removal, so that messages under way can still be opened.
+	drainTime = 2 * time.Second
+)
+
+// The steps of a rotation.
+const (
+	addKey     = "add"
+	useKey     = "use"
+	removeKeys = "remove" // all but the new one
+)
+
+// keyRequest is one step. It is always sealed with the present key, in addition
+// to the Sealer of the node: it could be one that does not encrypt, or that
+// still accepts messages from anyone.
+type keyRequest struct {
+	Step   string `json:"step"`
+	ID     string `json:"id"`
+	Secret string `json:"secret,omitempty"` // for addKey
+}
+
+// boundTo keeps a sealed keyRequest from being taken for another message.
+var boundTo = []byte("swim keys 1")
+
+// rotation is the state of a rotation at this member.
+type rotation struct {
+	mu     sync.Mutex
+	sealer *security.KeyedSealer // of keyRequests
+	key    security.Key          // the new one, or the zero Key
+}
+
+// current returns the key of a rotation that has not ended here, or the zero
+// Key.
+func (r *rotation) current() security.Key {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.key
+}
+
+// answerKey takes one step at this member.
+func (s *Status) answerKey(_ context.Context, _ swim.Member, payload []byte) ([]byte, error) {
+	s.rotation.mu.Lock()
+	defer s.rotation.mu.Unlock()
+	plain, err := s.rotation.sealer.Open(nil, payload, boundTo)
+	if err != nil {
+		return nil, fmt.Errorf("the key of the question is unknown here: %w", err)
+	}
+	var request keyRequest
+	if err := json.Unmarshal(plain, &request); err != nil {
+		return nil, errors.New("invalid question") // the error could show a part of the secret
+	}
+	if err := s.takeStep(request); err != nil {
+		return nil, err
+	}
+	if s.options.KeyFile != "" {
+		if err := s.options.Keys.Save(s.options.KeyFile); err != nil {
+			return nil, fmt.Errorf("the new keys would be lost at the next restart: %w", err)
+		}
+	}
+	return nil, nil
+}
+
+// takeStep changes the keys. A step that was taken before is taken again
+// without effect.
+func (s *Status) takeStep(r keyRequest) error {
+	keys := s.options.Keys
+	switch r.Step {
+	case addKey:
+		key, err := security.ParseKey(r.Secret)
+		if err != nil {
+			return err
+		}
+		if err := keys.Add(key); err != nil {
+			return err
+		}
+		s.rotation.key = key
+		return nil
+	case useKey:
+		return keys.Use(r.ID)
+	case removeKeys:
+		if ids := keys.Keys(); len(ids) == 0 || ids[0] != r.ID {
+			return fmt.Errorf("key %s is not in use here", r.ID)
+		}
+		for _, id := range keys.Keys()[1:] {
+			if err := keys.Remove(id); err != nil {
+				return err
+			}
+		}
+		s.rotation.key = security.Key{}
+		return nil
+	}
+	return fmt.Errorf("unknown step %q", r.Step)
+}
+
+var errNoKeys = errors.New("swim: this node has no keys; start it with a key file")
+
+func (s *Status) serveKeys(w http.ResponseWriter, r *http.Request) {
+	request, err := read[control.Keys](w, r)
+	switch {
+	case err != nil:
+	case s.options.Keys == nil:
+		err = errNoKeys
+	case request.Do == "reload" && s.options.KeyFile == "":
+		err = errNoKeys
+	case request.Do == "reload":
+		if err = s.options.Keys.Reload(s.options.KeyFile); err == nil {
+			newLines(w).write(control.KeyStep{Step: "reload", Key: s.options.Keys.Keys()[0], Members: 1})
+			return
+		}
+	case request.Do != "rotate":
+		err = invalid("do=%q is not one of rotate, reload", request.Do)
+	case s.queries == nil:
+		err = errNoQueries
+	}
+	if err != nil {
+		respond(w, nil, err)
+		return
+	}
+	out := newLines(w)
+	report := func(p control.KeyStep) { out.write(p) }
+	if err := s.rotate(r.Context(), request.Without, report); err != nil {
+		out.write(control.KeyStep{Error: err.Error()})
+	}
+}

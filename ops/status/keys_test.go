@@ -1,0 +1,177 @@
+package status
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/swim-go/swim"
+	"github.com/swim-go/swim/internal/control"
+	"github.com/swim-go/swim/security"
+)
+
+// sealed returns the options of members that share a key and save it.
+func sealed(t *testing.T) func(i int) Options {
+	key, folder := security.GenerateKey(), t.TempDir()
+	return func(i int) Options {
+		ring := security.NewKeyring(key)
+		return Options{Keys: ring, Sealer: security.NewSealer(ring), KeyFile: filepath.Join(folder, string(rune('a'+i)))}
+	}
+}
+
+// rotate rotates the keys through a member and returns the steps and the error.
+func (c *cluster) rotate(i int, body string) (steps []string, problem string) {
+	c.t.Helper()
+	w := request(c.statuses[i].Control(), "POST", "/v1/keys", body)
+	for line := range strings.Lines(w.Body.String()) {
+		var p control.KeyStep
+		if err := json.Unmarshal([]byte(line), &p); err != nil {
+			c.t.Fatalf("%q: %v", line, err)
+		}
+		if problem = p.Error; p.Error == "" {
+			steps = append(steps, p.Step)
+		}
+	}
+	return steps, problem
+}
+
+// wantKeys checks that the members have the same single key, also in their
+// files.
+func (c *cluster) wantKeys(members ...int) string {
+	c.t.Helper()
+	want := c.statuses[members[0]].options.Keys.Keys()
+	for _, i := range members {
+		o := &c.statuses[i].options
+		saved, err := security.LoadKeyring(o.KeyFile)
+		if err != nil {
+			c.t.Fatal(err)
+		}
+		if got := o.Keys.Keys(); len(got) != 1 || got[0] != want[0] || !slices.Equal(saved.Keys(), got) {
+			c.t.Errorf("node-%d has keys %v and saved %v, want %v", i, got, saved.Keys(), want)
+		}
+	}
+	return want[0]
+}
+
+const allSteps = "add use remove"
+
+// All members have the new key, and no message was lost to an unknown one.
+func TestRotation(t *testing.T) {
+	bubble(t, 5, sealed(t), func(t *testing.T, c *cluster) {
+		before := c.statuses[0].options.Keys.Keys()[0]
+		steps, problem := c.rotate(2, `{"do":"rotate"}`)
+		if strings.Join(steps, " ") != allSteps || problem != "" {
+			t.Errorf("%v, %s", steps, problem)
+		}
+		if c.wantKeys(0, 1, 2, 3, 4) == before {
+			t.Error("the old key is still in use")
+		}
+		time.Sleep(time.Minute)
+		for _, node := range c.Nodes {
+			if d := node.Stats().Drops; d.UnknownKey+d.Forged+d.Unsealed > 0 {
+				t.Errorf("%s dropped %+v", node.Local().Name, d)
+			}
+		}
+		c.want(0, "5 members answered, and all see the same cluster")
+	})
+}
+
+// A member that is not there would be locked out: it is named, and nothing
+// changes.
+func TestRotationNeedsAllMembers(t *testing.T) {
+	bubble(t, 4, sealed(t), func(t *testing.T, c *cluster) {
+		before := c.statuses[0].options.Keys.Keys()
+		c.Vanish(3)
+		for _, state := range []swim.State{swim.Alive, swim.Failed} {
+			c.Await("the member is "+state.String(), func() bool { m, _ := c.Nodes[0].Member("node-3"); return m.State == state })
+			if steps, problem := c.rotate(0, `{"do":"rotate"}`); len(steps) > 0 || !strings.Contains(problem, "node-3") {
+				t.Errorf("%v: %v, %s", state, steps, problem)
+			}
+			if got := c.statuses[0].options.Keys.Keys(); !slices.Equal(got, before) {
+				t.Errorf("%v: keys are %v, want %v", state, got, before)
+			}
+		}
+		if steps, problem := c.rotate(0, `{"do":"rotate","without":["node-3"]}`); strings.Join(steps, " ") != allSteps || problem != "" {
+			t.Errorf("%v, %s", steps, problem)
+		}
+	})
+}
+
+// An interrupted rotation harms nobody, shows in the report, and ends with the
+// key with which it began.
+func TestRotationIsTakenUp(t *testing.T) {
+	bubble(t, 4, sealed(t), func(t *testing.T, c *cluster) {
+		good := c.statuses[3].options.KeyFile
+		c.statuses[3].options.KeyFile = filepath.Join(t.TempDir(), "missing", "keys")
+		steps, problem := c.rotate(0, `{"do":"rotate"}`)
+		if len(steps) > 0 || !strings.Contains(problem, `stopped at "add" after 3 members did it`) || !strings.Contains(problem, "node-3: ") {
+			t.Errorf("%v, %s", steps, problem)
+		}
+		began := c.statuses[0].options.Keys.Keys()
+		c.want(1, "4 members answered, and all see the same cluster", "KEYS a rotation to key "+began[1]+" has not ended")
+		c.statuses[3].options.KeyFile = good
+		if steps, problem := c.rotate(1, `{"do":"rotate"}`); strings.Join(steps, " ") != allSteps || problem != "" { // at another member
+			t.Errorf("%v, %s", steps, problem)
+		}
+		if c.wantKeys(0, 1, 2, 3) != began[1] {
+			t.Error("a third key was made")
+		}
+	})
+}
+
+// A member that does not have the new key after all, because it joined during
+// the rotation, for example, is not locked out by the next step.
+func TestRotationChecksBeforeEachStep(t *testing.T) {
+	for ignored, done := range map[string]string{addKey: "add", useKey: "add use"} {
+		bubble(t, 3, sealed(t), func(t *testing.T, c *cluster) {
+			late := c.statuses[2]
+			late.queries.Handle(keyQuestion, func(ctx context.Context, from swim.Member, payload []byte) ([]byte, error) {
+				plain, err := late.rotation.sealer.Open(nil, payload, boundTo)
+				var r keyRequest
+				if err != nil || json.Unmarshal(plain, &r) != nil {
+					return nil, errors.New("not opened")
+				}
+				if r.Step == ignored {
+					return nil, nil
+				}
+				return nil, late.takeStep(r)
+			})
+			steps, problem := c.rotate(0, `{"do":"rotate"}`)
+			if strings.Join(steps, " ") != done || !strings.Contains(problem, "node-2 does not use key") {
+				t.Errorf("%v, %s", steps, problem)
+			}
+			time.Sleep(time.Minute)
+			for _, node := range c.Nodes {
+				if d := node.Stats().Drops; d.UnknownKey > 0 || len(node.Members()) != 3 {
+					t.Errorf("%s rejected %d messages and knows %v", node.Local().Name, d.UnknownKey, node.Members())
+				}
+			}
+		})
+	}
+}
+
+// The new key travels sealed, also if the sealer of the nodes does not encrypt,
+// and only a member with the key can take a step.
+func TestKeyStepsAreSealed(t *testing.T) {
+	bubble(t, 1, sealed(t), func(t *testing.T, c *cluster) {
+		s := c.statuses[0]
+		forged, err := json.Marshal(keyRequest{Step: addKey, ID: "x", Secret: security.GenerateKey().Secret()})
+		if err != nil {
+			t.Fatal(err)
+		}
+		foreign, err := security.NewSealer(security.NewKeyring(security.GenerateKey())).Seal(nil, forged, boundTo)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, payload := range [][]byte{nil, forged, foreign} {
+			if _, err := s.answerKey(t.Context(), swim.Member{}, payload); err == nil || len(s.options.Keys.Keys()) != 1 {
+				t.Errorf("%q was accepted", payload)
+			}
+		}
+	})
+}

@@ -1,0 +1,38 @@
+package status
+
+import (
+	"fmt"
+	"testing"
+
+	"github.com/swim-go/swim"
+)
+
+// In a large cluster, a cell shows the worst pair of two zones, and a failed
+// member does not hide the others of its zone.
+func TestMatrixOfZones(t *testing.T) {
+	const n = maxRows + 2
+	r := &Report{By: "m0"}
+	for i := range n {
+		m := swim.Peer{Member: swim.Member{Name: fmt.Sprint("m", i), State: swim.Alive, Meta: fmt.Sprintf("zone=z%d", i%2)}}
+		r.Members = append(r.Members, m)
+		r.Views = append(r.Views, &View{Name: m.Name, Partial: true})
+	}
+	r.Members[n-1].State, r.Members[n-1].Meta = swim.Failed, "zone=z2"
+	r.Members[n-2].State = swim.Failed
+	for _, v := range r.Views {
+		v.Peers = []Peer{{Name: r.Members[n-1].Name, State: swim.Failed}, {Name: r.Members[n-2].Name, State: swim.Failed}}
+	}
+	r.Views[4].Peers = append(r.Views[4].Peers, Peer{Name: "m7", State: swim.Alive, Degraded: true})
+
+	text := ""
+	for i, c := range newMatrix(r).Cells {
+		if i%3 == 0 {
+			text += "\n"
+		}
+		text += c.Class + " "
+	}
+	want := "\nok link failed \nok ok failed "
+	if text != want {
+		t.Errorf("the cells are %q, want %q", text, want)
+	}
+}

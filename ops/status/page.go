@@ -1,0 +1,95 @@
+package status
+
+import (
+	"bytes"
+	_ "embed" // for page.html
+	"html/template"
+	"net/http"
+	"time"
+	"unicode"
+	"unicode/utf8"
+
+	"github.com/swim-go/swim"
+	"github.com/swim-go/swim/internal/control"
+)
+
+//go:embed page.html
+var pageSource string
+
+var pageTemplate = template.Must(template.New("page").Funcs(template.FuncMap{
+	"age": age, "ms": milliseconds, "sentence": sentence, "counted": counted, "why": why, "clock": func(t time.Time) string { return t.Format(time.TimeOnly) },
+}).Parse(pageSource))
+
+// page is the data for page.html.
+type page struct {
+	*Report
+	Problems, Notes []Finding
+	Matrix          matrix
+	Changes         []control.Change
+	Refresh         int // in seconds
+}
+
+// pageChanges is the number of changes on the page.
+const pageChanges = 12
+
+// servePage writes the page. It has no script and refers to no other file, so
+// it works wherever it is mounted, and nothing that a member announces can run.
+func (s *Status) servePage(w http.ResponseWriter, r *http.Request) {
+	report, err := s.Report(r.Context())
+	if err != nil {
+		unavailable(w, err.Error())
+		return
+	}
+	p := page{Report: report, Matrix: newMatrix(report), Refresh: int(2 * reportAge / time.Second)}
+	for _, f := range report.Findings {
+		if f.Note {
+			p.Notes = append(p.Notes, f)
+		} else {
+			p.Problems = append(p.Problems, f)
+		}
+	}
+	p.Changes = s.history.latest()
+	p.Changes = p.Changes[:min(len(p.Changes), pageChanges)]
+	var out bytes.Buffer
+	if err := pageTemplate.Execute(&out, &p); err != nil {
+		http.Error(w, err.Error(), http.StatusInternalServerError)
+		return
+	}
+	h := w.Header()
+	h.Set("Content-Type", "text/html; charset=utf-8")
+	h.Set("Content-Security-Policy", "default-src 'none'; style-src 'unsafe-inline'; frame-ancestors 'none'; base-uri 'none'; form-action 'none'")
+	h.Set("X-Content-Type-Options", "nosniff")
+	h.Set("Referrer-Policy", "no-referrer")
+	h.Set("Cache-Control", "no-store")
+	_, _ = w.Write(out.Bytes()) // the client has gone
+}
+
+// Live returns the number of live members.
+func (p *page) Live() int {
+	n := 0
+	for i := range p.Members {
+		if live(p.Members[i].State) {
+			n++
+		}
+	}
+	return n
+}
+
+// why returns the reason of a change and the member that found it.
+func why(c *control.Change) string {
+	switch {
+	case c.By == "":
+		return c.Reason
+	case c.Reason == "" || c.Reason == hearsay:
+		return "reported by " + c.By
+	}
+	return c.Reason + " (" + c.By + ")"
+}
+
+// sentence returns text with a capital letter and a full stop.
+func sentence(text string) string {
+	first, size := utf8.DecodeRuneInString(text)
+	return string(unicode.ToUpper(first)) + text[size:] + "."
+}
+
+func live(s swim.State) bool { return s == swim.Alive || s == swim.Suspect }

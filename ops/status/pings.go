@@ -1,0 +1,108 @@
+package status
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/swim-go/swim"
+)
+
+const (
+	// maxPinged is the maximum number of members that one member pings for
+	// a question.
+	maxPinged = 256
+	// pingTries is the number of pings to a member that does not respond.
+	pingTries = 3
+	// parallelPings is the number of pings at the same time. A Node sends
+	// no more.
+	parallelPings = 16
+)
+
+// pingAll pings live members and updates the state of the links to them. It
+// takes at most two thirds of the time that is left for the answer.
+func (s *Status) pingAll(ctx context.Context, all []swim.Peer) {
+	timeout := s.node.Timing().ProbeTimeout
+	if end, limited := ctx.Deadline(); limited {
+		available := time.Until(end) * 2 / 3
+		timeout = min(timeout, available/(pingTries+1))
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, available)
+		defer cancel()
+	}
+	targets := make(chan *swim.Peer)
+	var pings sync.WaitGroup
+	for range parallelPings {
+		pings.Go(func() {
+			for p := range targets {
+				s.pingPeer(ctx, p, timeout)
+			}
+		})
+	}
+	for _, p := range toPing(all, s.node.Local().Name) {
+		targets <- p
+	}
+	close(targets)
+	pings.Wait()
+}
+
+// toPing returns the live members that the member self pings, those with a bad
+// link first. In a large cluster, these are the ones that follow it by name. So
+// the members of a cluster of up to 2*maxPinged ping each other in at least one
+// direction, which tests both.
+func toPing(all []swim.Peer, self string) (targets []*swim.Peer) {
+	for i := range all {
+		if live(all[i].State) {
+			targets = append(targets, &all[i])
+		}
+	}
+	order := func(p *swim.Peer) int {
+		switch {
+		case p.Degraded:
+			return 0
+		case p.Name > self:
+			return 1
+		}
+		return 2
+	}
+	slices.SortFunc(targets, func(a, b *swim.Peer) int {
+		if d := order(a) - order(b); d != 0 {
+			return d
+		}
+		return strings.Compare(a.Name, b.Name)
+	})
+	return targets[:min(len(targets), maxPinged)]
+}
+
+// pingPeer updates the state of the link to one member. One response shows
+// that a good link is still good, and three that a bad one is good again.
+func (s *Status) pingPeer(ctx context.Context, p *swim.Peer, timeout time.Duration) {
+	answered := 0
+	for range pingTries {
+		took, err := s.ping(ctx, p.Name, timeout)
+		switch {
+		case err == nil:
+			p.RTT = took
+			if answered++; !p.Degraded {
+				return
+			}
+		case ctx.Err() != nil || !errors.Is(err, swim.ErrUnconfirmed):
+			return // nothing was sent, or there was no time, which says nothing
+		}
+	}
+	switch answered {
+	case pingTries:
+		p.Degraded = false
+	case 0:
+		p.Direct, p.Probed, p.Degraded = 0, pingTries, true
+	}
+}
+
+func (s *Status) ping(ctx context.Context, name string, timeout time.Duration) (time.Duration, error) {
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	return s.node.Ping(ctx, name)
+}

@@ -1,0 +1,207 @@
+package status
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/swim-go/swim"
+	"github.com/swim-go/swim/query"
+)
+
+const (
+	// reportAge is the time for which a report is used again, so that any
+	// number of viewers asks the cluster no more often.
+	reportAge = 5 * time.Second
+	// askTime is the maximum time to wait for views. A member that needs
+	// longer is reported as silent.
+	askTime = 2 * time.Second
+	// settleTries is the number of times that the cluster is asked while
+	// views differ. They do for a moment after each change.
+	settleTries = 3
+	settlePause = time.Second
+)
+
+// Report has the views of all members of a cluster, and the problems in them.
+type Report struct {
+	At time.Time `json:"at"`
+	// By is the member that asked the others.
+	By string `json:"by"`
+	// Summary is one sentence.
+	Summary string `json:"summary"`
+	// Findings are the problems, the worst first.
+	Findings []Finding `json:"findings"`
+	// Views are those of the members that answered, and Silent are the live
+	// members that did not. Mute members run without this package.
+	Views  []*View  `json:"views"`
+	Silent []string `json:"silent,omitempty"`
+	Mute   []string `json:"mute,omitempty"`
+	// Members are all members that By knows, itself included.
+	Members []swim.Peer `json:"members"`
+}
+
+// OK reports whether nothing is wrong.
+func (r *Report) OK() bool {
+	return !slices.ContainsFunc(r.Findings, func(f Finding) bool { return !f.Note })
+}
+
+// Report asks all members for their views. It waits up to 2 seconds for them,
+// and returns a report of the last 5 seconds if there is one.
+func (s *Status) Report(ctx context.Context) (*Report, error) {
+	s.asking.Lock()
+	defer s.asking.Unlock()
+	if s.latest != nil && time.Since(s.latest.At) < reportAge {
+		return s.latest, nil
+	}
+	r, err := s.ask(ctx, viewRequest{}, askTime)
+	if err == nil {
+		s.latest = r
+	}
+	return r, err
+}
+
+// Examine is like Report, but lets each member ping all others first, and asks
+// again while views differ because something has just changed. wait is the
+// maximum time to wait for the members each time.
+func (s *Status) Examine(ctx context.Context, wait time.Duration) (*Report, error) {
+	for try := 1; ; try++ {
+		r, err := s.ask(ctx, viewRequest{Ping: true}, wait)
+		if err != nil || len(r.groups()) < 2 || try == settleTries {
+			return r, err
+		}
+		select {
+		case <-time.After(settlePause):
+		case <-ctx.Done():
+			return r, nil
+		}
+	}
+}
+
+// ask asks all members once.
+func (s *Status) ask(ctx context.Context, request viewRequest, wait time.Duration) (*Report, error) {
+	ctx, cancel := context.WithTimeout(ctx, wait)
+	defer cancel()
+	r := &Report{At: time.Now(), By: s.node.Local().Name}
+	if s.queries == nil {
+		r.Views = append(r.Views, s.view(ctx, request))
+	} else if err := s.collect(ctx, request, r); err != nil {
+		return nil, err
+	}
+	r.Members = s.members()
+	slices.SortFunc(r.Views, func(a, b *View) int { return compareNames(a.Name, b.Name) })
+	slices.SortFunc(r.Silent, compareNames)
+	slices.SortFunc(r.Mute, compareNames)
+	r.Findings = diagnose(r)
+	r.Summary = r.summarize()
+	return r, nil
+}
+
+// collect asks the members for their views. The answers also take other ways,
+// in case the link to a member is the problem.
+func (s *Status) collect(ctx context.Context, request viewRequest, r *Report) error {
+	question, err := json.Marshal(request)
+	if err != nil {
+		return err
+	}
+	for answer := range s.queries.Ask(ctx, viewQuestion, question, query.Relays(2)) {
+		v := new(View)
+		switch {
+		case answer.Err != nil && answer.From.Name == "":
+			return answer.Err
+		case errors.Is(answer.Err, query.ErrUnhandled):
+			r.Mute = append(r.Mute, answer.From.Name)
+		case answer.Err != nil || json.Unmarshal(answer.Payload, v) != nil || v.Name != answer.From.Name || !v.bounded():
+			r.Silent = append(r.Silent, answer.From.Name)
+		default:
+			r.Views = append(r.Views, v)
+		}
+	}
+	return nil
+}
+
+func sortMembers(members []swim.Peer) {
+	slices.SortFunc(members, func(a, b swim.Peer) int { return compareNames(a.Name, b.Name) })
+}
+
+// compareNames orders names as people do: node-2 comes before node-10.
+func compareNames(a, b string) int {
+	restA, restB := a, b
+	for restA != "" && restB != "" {
+		m, n := digits(restA), digits(restB)
+		if m == 0 || n == 0 {
+			if restA[0] != restB[0] {
+				return cmp.Compare(restA[0], restB[0])
+			}
+			restA, restB = restA[1:], restB[1:]
+			continue
+		}
+		x, y := strings.TrimLeft(restA[:m], "0"), strings.TrimLeft(restB[:n], "0")
+		if order := cmp.Or(cmp.Compare(len(x), len(y)), cmp.Compare(x, y)); order != 0 {
+			return order
+		}
+		restA, restB = restA[m:], restB[n:]
+	}
+	return cmp.Or(cmp.Compare(len(restA), len(restB)), cmp.Compare(len(a), len(b)), cmp.Compare(a, b))
+}
+
+// digits returns the number of digits at the start of text.
+func digits(text string) int {
+	return len(text) - len(strings.TrimLeft(text, "0123456789"))
+}
+
+// group is a set of members with the same view.
+type group struct {
+	digest string
+	names  []string
+}
+
+// groups returns the different views, the one of most members first.
+func (r *Report) groups() (groups []group) {
+	for _, v := range r.Views {
+		i := slices.IndexFunc(groups, func(g group) bool { return g.digest == v.Digest })
+		if i < 0 {
+			i = len(groups)
+			groups = append(groups, group{digest: v.Digest})
+		}
+		groups[i].names = append(groups[i].names, v.Name)
+	}
+	slices.SortStableFunc(groups, func(a, b group) int { return cmp.Compare(len(b.names), len(a.names)) })
+	return groups
+}
+
+func (r *Report) summarize() string {
+	answered := counted(len(r.Views), "member") + " answered"
+	if groups := r.groups(); len(groups) > 1 {
+		return fmt.Sprintf("%s, with %d different views", answered, len(groups))
+	}
+	if len(r.Views) == 1 {
+		return answered + ": " + r.By + " itself"
+	}
+	return answered + ", and all see the same cluster"
+}
+
+func counted(n int, noun string) string {
+	if n == 1 {
+		return "1 " + noun
+	}
+	return fmt.Sprintf("%d %ss", n, noun)
+}
+
+// list returns names as text, and only the first ones if there are many.
+func list(names []string) string {
+	const most = 4
+	switch n := len(names); {
+	case n == 0:
+		return "none"
+	case n == 1:
+		return names[0]
+	case n <= most:
+		return strings.Join(names[:n-1], ", ") + " and " + names[n-1]
+	}
+	return fmt.Sprintf("%s and %d others", strings.Join(names[:most-1], ", "), len(names)-most+1)
+}

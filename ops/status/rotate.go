@@ -1,0 +1,134 @@
+package status
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/swim-go/swim"
+	"github.com/swim-go/swim/internal/control"
+	"github.com/swim-go/swim/security"
+)
+
+// rotate replaces the keys of the cluster by a new one. It takes each step at
+// all members, and the next one only when all have confirmed: a member without
+// the new key would be locked out by the next step. An interrupted rotation is
+// taken up.
+func (s *Status) rotate(ctx context.Context, without []string, report func(control.KeyStep)) error {
+	views, err := s.allViews(ctx, without)
+	if err != nil {
+		return err
+	}
+	key, err := s.newKey(views)
+	if err != nil {
+		return err
+	}
+	id := key.ID()
+	for _, step := range []string{addKey, useKey, removeKeys} {
+		if err := s.confirm(ctx, without, step, id); err != nil {
+			return fmt.Errorf("swim: stopped before %q, and all keys still work: %w", step, err)
+		}
+		request := keyRequest{Step: step, ID: id}
+		if step == addKey {
+			request.Secret = key.Secret()
+		}
+		done, err := s.takeStepEverywhere(ctx, request)
+		if err != nil {
+			return fmt.Errorf("swim: stopped at %q after %s did it; run this again when the cause is gone: %w", step, counted(done, "member"), err)
+		}
+		report(control.KeyStep{Step: step, Key: id, Members: done})
+	}
+	return nil
+}
+
+// confirm checks that all members are ready for a step. Each has confirmed the
+// one before, but another member may have joined meanwhile, with the old keys
+// alone.
+func (s *Status) confirm(ctx context.Context, without []string, step, id string) error {
+	if step == addKey {
+		return nil
+	}
+	if step == removeKeys { // messages with an old key may be under way
+		select {
+		case <-time.After(drainTime):
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+	}
+	views, err := s.allViews(ctx, without)
+	if err != nil {
+		return err
+	}
+	for _, v := range views {
+		if !slices.Contains(v.Keys, id) || step == removeKeys && v.Keys[0] != id {
+			return fmt.Errorf("%s does not use key %s yet", v.Name, id)
+		}
+	}
+	return nil
+}
+
+// allViews returns the views of all members. It fails if one is missing, since
+// that one would not get the new key.
+func (s *Status) allViews(ctx context.Context, without []string) ([]*View, error) {
+	for _, m := range s.node.Members(swim.Suspect, swim.Failed) {
+		if !slices.Contains(without, m.Name) {
+			return nil, fmt.Errorf("swim: %s is %s, and would be locked out when it returns; "+
+				"wait until it is back, or leave it behind with -without %s", m.Name, m.State, m.Name)
+		}
+	}
+	r, err := s.ask(ctx, viewRequest{}, stepTime)
+	if err != nil {
+		return nil, err
+	}
+	if missing := append(r.Silent, r.Mute...); len(missing) > 0 {
+		return nil, fmt.Errorf("swim: %s did not answer, and would be locked out", list(missing))
+	}
+	for _, v := range r.Views {
+		if len(v.Keys) == 0 {
+			return nil, fmt.Errorf("swim: %s does not let others change its keys; pass them to its status.New", v.Name)
+		}
+	}
+	return r.Views, nil
+}
+
+// newKey returns the key of the rotation that was interrupted, or another one.
+// So no third key appears, however often a rotation is begun.
+func (s *Status) newKey(views []*View) (security.Key, error) {
+	for _, v := range views {
+		if v.Rotating == "" {
+			continue
+		}
+		if key := s.rotation.current(); key.ID() == v.Rotating {
+			return key, nil
+		}
+		return security.Key{}, fmt.Errorf("swim: a rotation to key %s was interrupted; finish it at %s, which has that key", v.Rotating, v.Name)
+	}
+	return security.GenerateKey(), nil
+}
+
+// takeStepEverywhere returns the number of members that have taken a step, and
+// an error that names those that have not.
+func (s *Status) takeStepEverywhere(ctx context.Context, request keyRequest) (done int, err error) {
+	ctx, cancel := context.WithTimeout(ctx, stepTime)
+	defer cancel()
+	plain, err := json.Marshal(request)
+	if err != nil {
+		return 0, err
+	}
+	sealed, err := s.rotation.sealer.Seal(nil, plain, boundTo)
+	if err != nil {
+		return 0, err
+	}
+	var problems []error
+	for answer := range s.queries.Ask(ctx, keyQuestion, sealed) {
+		if answer.Err != nil {
+			problems = append(problems, fmt.Errorf("%s: %w", answer.From.Name, answer.Err))
+			continue
+		}
+		done++
+	}
+	return done, errors.Join(problems...)
+}

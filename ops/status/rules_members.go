@@ -1,0 +1,219 @@
+package status
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/swim-go/swim"
+)
+
+func findConflicts(e *examination) {
+	for _, v := range e.Views {
+		if v.Conflict != "" {
+			e.find("NAME", fmt.Sprintf("two processes use the name %s: one at %s, one at %s", v.Name, e.addr(v.Name), v.Conflict),
+				"stop one of the two, or restart it with another name", v.Name)
+		}
+	}
+}
+
+func findIsolated(e *examination) {
+	for _, v := range e.Views {
+		if v.Isolated {
+			e.find("ISOLATED", v.Name+" receives nothing from other members",
+				"look at the network and the firewall of "+host(e.addr(v.Name)), v.Name)
+		}
+	}
+}
+
+// findSplit reports members that see different clusters.
+func findSplit(e *examination) {
+	groups := e.groups()
+	if len(groups) < 2 {
+		return
+	}
+	var parts []string
+	for _, g := range groups {
+		parts = append(parts, fmt.Sprintf("%s see %s", list(g.names), counted(e.liveFor(g.names[0]), "live member")))
+	}
+	smallest := groups[len(groups)-1].names
+	text := "members see different clusters: " + strings.Join(parts[:min(len(parts), 4)], "; ")
+	if e.changing() {
+		e.note("VIEWS", text, "a member has just joined, left or failed; ask again in some seconds", smallest...)
+		return
+	}
+	e.find("VIEWS", text, "look at the network of "+list(smallest)+", or join the two sides: swim join ADDRESS", smallest...)
+}
+
+// spreadTime is the time for which views may differ after a change.
+const spreadTime = 10 * time.Second
+
+// changing reports whether the state of a member has just changed.
+func (e *examination) changing() bool {
+	return slices.ContainsFunc(e.Members, func(m swim.Peer) bool { return e.At.Sub(m.Since) < spreadTime })
+}
+
+// liveFor returns the number of live members that a member knows.
+func (e *examination) liveFor(name string) int {
+	for _, v := range e.Views {
+		if v.Name == name {
+			return v.Alive + v.Suspect
+		}
+	}
+	return 0
+}
+
+const (
+	// outageTime is the time within which members fail for the same reason.
+	outageTime = 10 * time.Second
+	// minOutage is the number of members that makes a common reason likely.
+	minOutage = 3
+)
+
+// findOutage reports many members that failed together as one problem. Most
+// likely the network between them and this one was cut.
+func findOutage(e *examination) {
+	failed := e.in(swim.Failed)
+	slices.SortFunc(failed, func(a, b *swim.Peer) int { return a.Since.Compare(b.Since) })
+	for len(failed) >= minOutage {
+		n := 1
+		for n < len(failed) && failed[n].Since.Sub(failed[0].Since) < outageTime {
+			n++
+		}
+		if n >= minOutage {
+			var names []string
+			for _, m := range failed[:n] {
+				names = append(names, m.Name)
+				delete(e.members, m.Name) // explained
+			}
+			slices.SortFunc(names, compareNames)
+			e.find("OUTAGE", fmt.Sprintf("%s failed together, %s ago: %s", counted(n, "member"), age(e.At, failed[0].Since), list(names)),
+				"look at what they share: a network, a zone, a deployment; if they run, run this there too", names...)
+		}
+		failed = failed[n:]
+	}
+}
+
+func findFailed(e *examination) {
+	for _, m := range e.in(swim.Failed) {
+		reason := e.reason(m)
+		next := "see whether " + host(m.Addr) + " is up, and whether the process there runs or is stopped"
+		if fromHost(reason) {
+			next = "the host is up and the process is not: read its log and start it again"
+		}
+		e.find("FAILED", fmt.Sprintf("%s failed %s ago: %s", m.Name, age(e.At, m.Since), reason), next, m.Name)
+	}
+}
+
+// fromHost reports whether the host of a failed member has answered: it is up,
+// and the process has ended.
+func fromHost(reason string) bool {
+	return strings.Contains(reason, "has ended") || strings.Contains(reason, "refuses connections")
+}
+
+// hearsay is the reason that a node gives for what another one has found.
+const hearsay = "reported by another member"
+
+// reason returns why a member is not alive. Those that know it from others have
+// no better reason than that, so this one may know less than the accuser.
+func (e *examination) reason(m *swim.Peer) string {
+	best := cmp.Or(m.Reason, hearsay)
+	for _, v := range e.Views {
+		for _, p := range v.Peers {
+			if p.Name == m.Name && p.State == m.State && p.Reason != "" && (best == hearsay || fromHost(p.Reason)) {
+				best = p.Reason
+			}
+		}
+	}
+	return best
+}
+
+// findSilent reports members that take part and do not answer questions.
+func findSilent(e *examination) {
+	silent := slices.DeleteFunc(slices.Clone(e.Silent), func(name string) bool {
+		return !e.live(name) // it has failed meanwhile
+	})
+	if len(silent) >= minOutage {
+		e.find("SILENT", fmt.Sprintf("%s did not answer in time: %s", counted(len(silent), "live member"), list(silent)),
+			"ask again in 10 seconds; if it lasts, look at the load and the network of "+host(e.addr(e.By)), silent...)
+		return
+	}
+	for _, name := range silent {
+		e.find("SILENT", name+" takes part in the cluster, but did not answer in time",
+			"see whether its process is stopped, or "+host(e.addr(name))+" lacks CPU", name)
+	}
+}
+
+func findSuspects(e *examination) {
+	for _, m := range e.in(swim.Suspect) {
+		if !slices.Contains(e.Silent, m.Name) {
+			e.find("SUSPECT", m.Name+" is suspected: "+e.reason(m), "ask again in 10 seconds: then it has failed or is well", m.Name)
+		}
+	}
+}
+
+// in returns the members in a state, by name.
+func (e *examination) in(state swim.State) (found []*swim.Peer) {
+	for i := range e.Members {
+		if m := &e.Members[i]; m.State == state && e.members[m.Name] != nil {
+			found = append(found, m)
+		}
+	}
+	return found
+}
+
+func findDelayed(e *examination) {
+	for _, v := range e.Views {
+		if v.Delayed {
+			e.find("DELAYED", v.Name+" was declared failed repeatedly, and waits before it returns",
+				"look at the load and the network of "+host(e.addr(v.Name)), v.Name)
+		}
+	}
+}
+
+func findStalled(e *examination) {
+	const much, slow = 0.1, 3
+	for _, v := range e.Views {
+		switch {
+		case v.Stalled > much:
+			e.find("STALLED", fmt.Sprintf("%s did not run for %.0f %% of the last minute", v.Name, 100*v.Stalled),
+				"look for a CPU quota, swapping or a paused machine at "+host(e.addr(v.Name)), v.Name)
+		case v.Health >= slow && !v.Isolated:
+			e.find("SLOW", v.Name+" hears too few responses to its probes, and doubts itself",
+				"look at the load and the packet loss of "+host(e.addr(v.Name)), v.Name)
+		}
+	}
+}
+
+func findFull(e *examination) {
+	for _, v := range e.Views {
+		if len(v.Full) > 0 {
+			e.find("QUEUE", fmt.Sprintf("%s drops input soon: %s over 80 %% full", v.Name, list(v.Full)),
+				"look for callbacks of the Delegate that block, and for too little CPU", v.Name)
+		}
+	}
+}
+
+// age returns the time since then for people.
+func age(now, then time.Time) string {
+	switch d := now.Sub(then); {
+	case d < time.Minute:
+		return fmt.Sprintf("%d s", max(int(d.Seconds()), 0))
+	case d < time.Hour:
+		return fmt.Sprintf("%d min", int(d.Minutes()))
+	case d < 48*time.Hour:
+		return fmt.Sprintf("%d h", int(d.Hours()))
+	default:
+		return fmt.Sprintf("%d days", int(d.Hours()/24))
+	}
+}
+
+// host returns an address without its port.
+func host(addr string) string {
+	if i := strings.LastIndexByte(addr, ':'); i > 0 {
+		return addr[:i]
+	}
+	return addr
+}

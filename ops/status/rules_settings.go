@@ -1,0 +1,102 @@
+package status
+
+import (
+	"fmt"
+	"reflect"
+	"slices"
+	"strings"
+	"time"
+)
+
+// minority returns the members whose value differs from that of most, and the
+// value of most.
+func (e *examination) minority(read func(*View) string) (names []string, common string) {
+	count := make(map[string]int)
+	for _, v := range e.Views {
+		value := read(v)
+		if count[value]++; count[value] > count[common] || count[value] == count[common] && value < common {
+			common = value
+		}
+	}
+	for _, v := range e.Views {
+		if read(v) != common {
+			names = append(names, v.Name)
+		}
+	}
+	return names, common
+}
+
+func findKeys(e *examination) {
+	for _, v := range e.Views {
+		if v.Rotating != "" {
+			e.find("KEYS", fmt.Sprintf("a rotation to key %s has not ended", v.Rotating),
+				"if none is running, finish it: swim keys rotate", v.Name)
+			return
+		}
+	}
+	ids := func(v *View) string {
+		keys := slices.Clone(v.Keys)
+		slices.Sort(keys)
+		return strings.Join(keys, " ")
+	}
+	if names, common := e.minority(ids); len(names) > 0 {
+		e.find("KEYS", fmt.Sprintf("%s and the others have different keys; most have %s", list(names), common),
+			"finish the rotation: swim keys rotate", names...)
+		return
+	}
+	primary := func(v *View) string {
+		if len(v.Keys) == 0 {
+			return ""
+		}
+		return v.Keys[0]
+	}
+	if names, common := e.minority(primary); len(names) > 0 {
+		e.find("KEYS", fmt.Sprintf("%s and the others seal with different keys; most use %s", list(names), common),
+			"finish the rotation: swim keys rotate", names...)
+	}
+	if names, common := e.minority(func(v *View) string { return v.Sealing }); len(names) > 0 {
+		e.note("SEALER", fmt.Sprintf("%s and the others are at different stages of the introduction of the sealer; most: %s", list(names), common),
+			"take all members to the same stage", names...)
+	}
+}
+
+// maxSkew is the difference of two clocks that is reported. An answer is up to
+// a few seconds old.
+const maxSkew = 10 * time.Second
+
+func findClocks(e *examination) {
+	for _, v := range e.Views {
+		if d := v.Now.Sub(e.At).Round(time.Second); d.Abs() > maxSkew {
+			e.find("CLOCK", fmt.Sprintf("the clocks of %s and %s differ by %s", v.Name, e.By, d.Abs()),
+				"synchronize both: a Sealer rejects messages from clocks that differ by minutes", v.Name)
+		}
+	}
+}
+
+// findSettings reports members with another timing, which suspect others too
+// early or too late.
+func findSettings(e *examination) {
+	t := reflect.TypeFor[View]()
+	timing, _ := t.FieldByName("Timing")
+	for i := range timing.Type.NumField() {
+		field := timing.Type.Field(i).Name
+		value := func(v *View) string { return fmt.Sprint(reflect.ValueOf(v.Timing).Field(i)) }
+		if names, common := e.minority(value); len(names) > 0 {
+			e.find("SETTINGS", fmt.Sprintf("%s and the others have different values of Timing.%s; most have %s", list(names), field, common),
+				"use the same Timing on all members", names...)
+		}
+	}
+}
+
+func findVersions(e *examination) {
+	if names, common := e.minority(func(v *View) string { return v.Version }); len(names) > 0 {
+		e.note("VERSION", fmt.Sprintf("%s run another version of the program; most run %q", list(names), common),
+			"finish the upgrade", names...)
+	}
+}
+
+func findMute(e *examination) {
+	if len(e.Mute) > 0 {
+		e.note("MUTE", list(e.Mute)+" cannot say what they believe", "use package ops/status there too", e.Mute...)
+	}
+}

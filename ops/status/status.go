@@ -1,0 +1,107 @@
+// Package status reports the views of all members from any of them, and names
+// the member, link or key that is wrong:
+//
+//	queries := query.New(nil)
+//	node, err := swim.Start(swim.Config{Delegate: queries.Delegate()})
+//	...
+//	s := status.New(node, queries, status.Options{})
+//	http.Handle("/swim/", http.StripPrefix("/swim", s.Handler()))
+//
+// The handler only reads. Serve it where your operators reach it and others do
+// not, since it shows names, addresses and tags.
+//
+//	GET /            a page for people, without scripts
+//	GET /v1/cluster  the same as JSON: a [Report]
+//	GET /v1/info     the view of this node: a [View]
+//	GET /v1/members  all members that this node knows
+//	GET /v1/events   one JSON event on each line, as they happen
+//	GET /livez       200 while the node works
+//	GET /readyz      200 since the node was ready for the first time, until it leaves
+//	GET /metrics     the metrics of package ops/metrics
+//
+// The members that should answer need this package too.
+package status
+
+import (
+	"context"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/swim-go/swim"
+	"github.com/swim-go/swim/query"
+	"github.com/swim-go/swim/security"
+)
+
+// Options are optional.
+type Options struct {
+	// Version is the version of your program. The report notes a mix.
+	Version string
+	// Hide has the keys of tags that are not shown.
+	Hide []string
+	// Keys and Sealer are those of the node. With them, the report compares
+	// the keys of all members, and Control can rotate them.
+	Keys   *security.Keyring
+	Sealer *security.KeyedSealer
+	// KeyFile is the file to which Keys are saved after a rotation.
+	KeyFile string
+}
+
+// Status answers questions about a node and its cluster. All methods are safe
+// for concurrent use.
+type Status struct {
+	node     *swim.Node
+	queries  *query.Queries
+	options  Options
+	started  time.Time
+	history  history
+	ready    atomic.Bool // whether the node has been ready
+	rotation rotation
+
+	asking sync.Mutex // held while the cluster is asked
+	latest *Report    // guarded by asking
+}
+
+// New returns the status of a node. The Delegate of queries has to be that of
+// the node. They can be nil: then the report has the view of this node alone.
+func New(node *swim.Node, queries *query.Queries, options Options) *Status {
+	s := &Status{node: node, queries: queries, options: options, started: time.Now()}
+	s.rotation.sealer = security.NewSealer(options.Keys)
+	s.history.sample(node.Stats())
+	if queries != nil {
+		queries.Handle(viewQuestion, s.answerView)
+		if options.Keys != nil {
+			queries.Handle(keyQuestion, s.answerKey)
+		}
+	}
+	go s.record()
+	go func() {
+		// Later, Ready can be false for a moment whenever a request comes.
+		if node.Ready(context.Background()) == nil {
+			s.ready.Store(true)
+		}
+	}()
+	return s
+}
+
+// record records events and counters until the node stops.
+func (s *Status) record() {
+	ctx, cancel := context.WithCancel(context.Background())
+	defer cancel()
+	events := s.node.Events(ctx)
+	tick := time.NewTicker(sampleInterval)
+	defer tick.Stop()
+	for {
+		select {
+		case e, ok := <-events:
+			if !ok {
+				return
+			}
+			s.history.note(&e)
+		case <-tick.C:
+			s.history.sample(s.node.Stats())
+		case <-s.node.Done():
+			return
+		}
+	}
+}

@@ -1,0 +1,176 @@
+package status
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"runtime"
+	"time"
+
+	"github.com/swim-go/swim"
+)
+
+const (
+	// viewQuestion is the name of the question for a View.
+	viewQuestion = "swim/status"
+	// maxPeers is the maximum number of peers in a View. In a larger
+	// cluster, a View has only those with a problem.
+	maxPeers = 64
+	// maxRefusals is the maximum number of refusals in a View.
+	maxRefusals = 8
+)
+
+// View is the cluster as one member sees it, in short.
+type View struct {
+	Name string `json:"name"`
+	// Digest stands for the live members that it knows; see [swim.Stats].
+	Digest string `json:"digest"`
+	// Alive, Suspect, Failed and Left are the numbers of members by state.
+	Alive   int `json:"alive"`
+	Suspect int `json:"suspect"`
+	Failed  int `json:"failed"`
+	Left    int `json:"left"`
+	// Isolated, Delayed and Health are those of [swim.Stats].
+	Isolated bool `json:"isolated,omitempty"`
+	Delayed  bool `json:"delayed,omitempty"`
+	Health   int  `json:"health"`
+	// Stalled is the share of the last minute in which the process did
+	// not run when it should have.
+	Stalled float64 `json:"stalled"`
+	// Conflict is the address of another process with the same name.
+	Conflict string `json:"conflict,omitempty"`
+	// Full has the queues that are nearly full.
+	Full []string `json:"full,omitempty"`
+	// Peers has all other members, or if Partial is set, up to 64 of those
+	// that are not alive or have a bad link.
+	Peers   []Peer `json:"peers,omitempty"`
+	Partial bool   `json:"partial,omitempty"`
+	// Refusals are the latest sources of rejected packets.
+	Refusals []swim.Refusal `json:"refusals,omitempty"`
+	// Keys has the IDs of the keys, the primary first, and Sealing the
+	// stage of the Sealer.
+	Keys    []string `json:"keys,omitempty"`
+	Sealing string   `json:"sealing,omitempty"`
+	// Rotating is the ID of the new key of a rotation that has not ended.
+	Rotating string `json:"rotating,omitempty"`
+	// Version is that of the program, and Go that of its compiler.
+	Version string      `json:"version,omitempty"`
+	Go      string      `json:"go"`
+	Timing  swim.Timing `json:"timing"`
+	Started time.Time   `json:"started"`
+	// Now is the time of its clock.
+	Now time.Time `json:"now"`
+}
+
+// Peer is a member as another one sees it.
+type Peer struct {
+	Name  string     `json:"name"`
+	State swim.State `json:"state"`
+	// Reason is why it is not alive.
+	Reason string        `json:"reason,omitempty"`
+	RTT    time.Duration `json:"rtt,omitempty"`
+	// Direct and Probed are those of [swim.Peer]. After a question that
+	// requests pings, they count these if none was answered.
+	Direct         int  `json:"direct"`
+	Probed         int  `json:"probed"`
+	Degraded       bool `json:"degraded,omitempty"`
+	StreamsBlocked bool `json:"streamsBlocked,omitempty"`
+}
+
+// viewRequest is the payload of a viewQuestion.
+type viewRequest struct {
+	// Ping requests that the member pings all others now, so that a link
+	// shows that broke a moment ago.
+	Ping bool `json:"ping,omitempty"`
+}
+
+func (s *Status) answerView(ctx context.Context, _ swim.Member, payload []byte) ([]byte, error) {
+	var request viewRequest
+	if err := json.Unmarshal(payload, &request); err != nil {
+		return nil, fmt.Errorf("invalid question: %w", err)
+	}
+	return json.Marshal(s.view(ctx, request))
+}
+
+// view returns the view of this node.
+func (s *Status) view(ctx context.Context, request viewRequest) *View {
+	all := s.node.Peers()
+	if request.Ping {
+		s.pingAll(ctx, all)
+	}
+	stats := s.node.Stats()
+	v := &View{
+		Name: s.node.Local().Name, Digest: fmt.Sprintf("%016x", stats.View),
+		Alive: stats.Alive, Suspect: stats.Suspect, Failed: stats.Failed, Left: stats.Left,
+		Isolated: stats.Isolated, Delayed: stats.Delayed, Health: stats.Health,
+		Stalled: s.history.stalled(stats), Conflict: s.history.conflicting(), Full: full(&stats),
+		Version: s.options.Version, Go: runtime.Version(), Timing: s.node.Timing(),
+		Started: s.started, Now: time.Now(),
+	}
+	v.addPeers(all)
+	for _, r := range s.node.Refusals() {
+		if time.Since(r.Last) < refusalTime(v.Timing) && len(v.Refusals) < maxRefusals {
+			v.Refusals = append(v.Refusals, r)
+		}
+	}
+	if s.options.Keys != nil {
+		v.Keys, v.Rotating = s.options.Keys.Keys(), s.rotation.current().ID()
+	}
+	if s.options.Sealer != nil {
+		v.Sealing = sealing(s.options.Sealer.Plain())
+	}
+	return v
+}
+
+// refusalTime is the time for which a source of rejected packets is reported. A
+// node with another key contacts its seeds once in each SeedInterval.
+func refusalTime(t swim.Timing) time.Duration { return max(t.SeedInterval, 0)*5/2 + 15*time.Second }
+
+// bounded reports whether the lists are as short as in the view of a correct
+// member. Each can cause a finding.
+func (v *View) bounded() bool {
+	const maxKeys, maxFull = 16, 4
+	return len(v.Peers) <= maxPeers && len(v.Refusals) <= maxRefusals && len(v.Keys) <= maxKeys && len(v.Full) <= maxFull
+}
+
+func (v *View) addPeers(all []swim.Peer) {
+	v.Partial = len(all) > maxPeers
+	for i := range all {
+		p := &all[i]
+		if v.Partial && (len(v.Peers) == maxPeers || p.State == swim.Alive && !p.Degraded && !p.StreamsBlocked) {
+			continue
+		}
+		reason := ""
+		if p.State == swim.Suspect || p.State == swim.Failed {
+			reason = p.Reason
+		}
+		v.Peers = append(v.Peers, Peer{
+			Reason: reason,
+			Name:   p.Name, State: p.State, RTT: p.RTT, Direct: p.Direct, Probed: p.Probed,
+			Degraded: p.Degraded, StreamsBlocked: p.StreamsBlocked,
+		})
+	}
+}
+
+// full returns the names of the queues that are nearly full.
+func full(s *swim.Stats) (names []string) {
+	for _, q := range []struct {
+		name string
+		swim.Queue
+	}{{"inbox", s.Inbox}, {"outbox", s.Outbox}, {"messages", s.Messages}, {"broadcasts", s.Heard}} {
+		if q.Cap > 0 && 5*q.Len > 4*q.Cap {
+			names = append(names, q.name)
+		}
+	}
+	return names
+}
+
+func sealing(accept, send bool) string {
+	switch {
+	case send:
+		return "accepts sealed messages"
+	case accept:
+		return "sends sealed messages"
+	}
+	return "requires sealed messages"
+}

@@ -5,6 +5,7 @@ import (
 	"iter"
 	"slices"
 
+	"github.com/swim-go/swim/internal/node"
 	"github.com/swim-go/swim/wire"
 )
 
@@ -101,13 +102,23 @@ func setOf(states []State) (set stateSet) {
 
 func (set stateSet) has(s wire.State) bool { return set&(1<<s) != 0 }
 
-// list copies the members in the given states out of a sorted list that never
-// changes.
-func list(all []wire.Member, states []State) []Member {
-	set, n := setOf(states), 0
+// countStates returns the number of members in each state.
+func countStates(all []wire.Member) (counts node.Counts) {
 	for i := range all {
-		if set.has(all[i].State) {
-			n++
+		if s := all[i].State; int(s) < len(counts) {
+			counts[s]++
+		}
+	}
+	return counts
+}
+
+// list copies the members in the given states out of a sorted list. counts has the
+// number of members in each state.
+func list(all []wire.Member, counts node.Counts, states []State) []Member {
+	set, n := setOf(states), 0
+	for state, count := range counts {
+		if set.has(wire.State(state)) {
+			n += count
 		}
 	}
 	members := make([]Member, n)

@@ -167,7 +167,7 @@ func manyMembers(n int) []wire.Member {
 // Members costs one allocation, and All none for a member.
 func TestListsAllocateLittle(t *testing.T) {
 	all := manyMembers(1000)
-	if n := testing.AllocsPerRun(10, func() { list(all, nil) }); n > 1 {
+	if n := testing.AllocsPerRun(10, func() { list(all, countStates(all), nil) }); n > 1 {
 		t.Errorf("Members allocates %v times", n)
 	}
 	view, count := func() []wire.Member { return all }, 0
@@ -179,7 +179,7 @@ func TestListsAllocateLittle(t *testing.T) {
 	if few > 4 {
 		t.Errorf("All allocates %v times", few)
 	}
-	if got := list(all, []State{Failed, Left}); len(got) != 500 || got[0].State != Failed || strings.Contains(fmt.Sprintf("%+v", got), "secret") {
+	if got := list(all, countStates(all), []State{Failed, Left}); len(got) != 500 || got[0].State != Failed || strings.Contains(fmt.Sprintf("%+v", got), "secret") {
 		t.Errorf("%d members, the first %+v", len(got), got[0])
 	}
 }
@@ -190,14 +190,16 @@ func BenchmarkMembers(b *testing.B) {
 		view := func() []wire.Member { return all }
 		b.Run(fmt.Sprintf("copy/%d", size), func(b *testing.B) {
 			b.ReportAllocs()
+			members := list(all, countStates(all), states)
 			for b.Loop() {
-				_ = slices.Clone(all) // to compare with
+				_ = slices.Clone(members) // to compare with
 			}
 		})
 		b.Run(fmt.Sprintf("Members/%d", size), func(b *testing.B) {
 			b.ReportAllocs()
+			counts := countStates(all)
 			for b.Loop() {
-				_ = list(all, states)
+				_ = list(all, counts, states)
 			}
 		})
 		b.Run(fmt.Sprintf("All/%d", size), func(b *testing.B) {

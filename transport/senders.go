@@ -1,12 +1,13 @@
 package transport
 
 import (
+	"hash/maphash"
 	"net/netip"
 	"sync"
 )
 
 // maxSenders is the maximum size of each generation of a [senders] table. Both
-// together have room for more than 10,000 members and take about 2 MB.
+// together have room for more than 10,000 members and take about 1 MB.
 const maxSenders = 8192
 
 // senders returns the same string for each packet from an address, so that a
@@ -21,29 +22,33 @@ const maxSenders = 8192
 // without an allocation, as fast as a lookup with a lock.
 type senders struct {
 	mu         sync.Mutex
-	young, old map[netip.AddrPort]string
+	young, old map[uint64]string // by a hash of the string, which halves the size of a map
 }
+
+var senderSeed = maphash.MakeSeed()
 
 func (s *senders) name(from netip.AddrPort) string {
 	// A socket for both families reports IPv4 peers as ::ffff:1.2.3.4, but
 	// they advertise 1.2.3.4.
 	from = netip.AddrPortFrom(from.Addr().Unmap(), from.Port())
+	text := from.AppendTo(make([]byte, 0, 64))
+	key := maphash.Bytes(senderSeed, text)
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if name, ok := s.young[from]; ok {
+	if name := s.young[key]; name == string(text) {
 		return name
 	}
-	name, ok := s.old[from]
-	if !ok {
-		name = from.String()
+	name := s.old[key]
+	if name != string(text) {
+		name = string(text)
 	}
 	if len(s.young) >= maxSenders {
 		clear(s.old)
 		s.young, s.old = s.old, s.young
 	}
 	if s.young == nil {
-		s.young = make(map[netip.AddrPort]string)
+		s.young = make(map[uint64]string)
 	}
-	s.young[from] = name
+	s.young[key] = name
 	return name
 }

@@ -24,7 +24,8 @@ type UDP struct {
 	addr   *address.Own // where peers reach this transport
 	source netip.Addr   // where our streams come from; zero if bound to all addresses
 
-	senders senders
+	senders   senders
+	immediate *immediate
 	// For extendDeadline.
 	born      time.Time
 	deadline  atomic.Int64 // of the socket, in nanoseconds since born
@@ -72,8 +73,12 @@ func (u *UDP) WritePacket(p []byte, to string) error {
 	if err := checkPacketSize(p); err != nil {
 		return err
 	}
+	addr = address.FromLink(addr, u.source)
+	if u.immediate.send(p, addr) {
+		return nil
+	}
 	u.extendDeadline()
-	if _, err := u.udp.WriteToUDPAddrPort(p, address.FromLink(addr, u.source)); err != nil {
+	if _, err := u.udp.WriteToUDPAddrPort(p, addr); err != nil {
 		return u.explain(err, "sending a packet to "+to)
 	}
 	return nil

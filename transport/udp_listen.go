@@ -73,7 +73,7 @@ func openUDP(b address.Bind) (*UDP, error) {
 	growBuffer(udp.SetWriteBuffer)
 
 	bound = b.Bound(bound)
-	u := &UDP{udp: udp, tcp: tcp, addr: address.NewOwn(bound), born: time.Now()}
+	u := &UDP{udp: udp, tcp: tcp, immediate: newImmediate(udp), addr: address.NewOwn(bound), born: time.Now()}
 	if !bound.Addr().IsUnspecified() {
 		u.source = bound.Addr()
 	}

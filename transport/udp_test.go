@@ -8,6 +8,7 @@ import (
 	"runtime"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/swim-go/swim/internal/address"
@@ -149,29 +150,46 @@ func TestUDPGoesOnAfterUndeliverablePackets(t *testing.T) {
 	}
 }
 
+// The timer of a deadline would wake an idle process.
+func TestUDPWritesWithoutDeadline(t *testing.T) {
+	if runtime.GOOS == "windows" {
+		t.Skip("each write needs a deadline on Windows")
+	}
+	to := listenUDP(t, "127.0.0.1:0")
+	for _, bind := range []string{"127.0.0.1:0", "0.0.0.0:0", ":0"} {
+		u := listenUDP(t, bind)
+		u.udp.SetWriteDeadline(time.Now().Add(-time.Second)) // of a write that had to wait
+		if err := u.WritePacket([]byte(bind), to.Addr()); err != nil {
+			t.Fatal(err)
+		}
+		buf := make([]byte, 32)
+		if n, _, err := to.ReadPacket(buf); err != nil || string(buf[:n]) != bind {
+			t.Errorf("from %s: got %q, %v", bind, buf[:n], err)
+		}
+		if u.deadline.Load() != 0 {
+			t.Errorf("from %s: a deadline was set", bind)
+		}
+	}
+}
+
+// The deadline of writes that may wait is set only when it is near.
 func TestUDPWriteDeadline(t *testing.T) {
 	u := listenUDP(t, "127.0.0.1:0")
-	past := func() { u.udp.SetWriteDeadline(time.Now().Add(-time.Second)) }
-
-	// One that has passed while nothing was sent is set anew.
-	past()
-	if err := u.WritePacket([]byte("x"), u.Addr()); err != nil {
-		t.Errorf("after a pause: %v", err)
-	}
-	// One that is far ahead is left alone: setting it costs as much as
-	// sending.
-	past()
-	if err := u.WritePacket([]byte("x"), u.Addr()); !errors.Is(err, os.ErrDeadlineExceeded) {
-		t.Errorf("the deadline was set for every packet: %v", err)
-	}
-	// It is set again before it can pass.
-	u.born = u.born.Add(-maxWriteBlock / 2)
-	if err := u.WritePacket([]byte("x"), u.Addr()); err != nil {
-		t.Errorf("near the deadline: %v", err)
-	}
-	if ahead := u.writableFor(); ahead <= maxWriteBlock/2 || ahead > maxWriteBlock {
-		t.Errorf("the deadline is %v ahead", ahead)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		u.born = time.Now()
+		for _, step := range []struct{ after, ahead time.Duration }{
+			{0, maxWriteBlock},
+			{maxWriteBlock / 4, maxWriteBlock * 3 / 4},
+			{maxWriteBlock / 4, maxWriteBlock},
+			{time.Hour, maxWriteBlock},
+		} {
+			time.Sleep(step.after)
+			u.extendDeadline()
+			if ahead := u.writableFor(); ahead != step.ahead {
+				t.Errorf("after %v the deadline is %v ahead, want %v", step.after, ahead, step.ahead)
+			}
+		}
+	})
 }
 
 func TestZeroUDPIsClosed(t *testing.T) {

@@ -24,6 +24,12 @@ func idle(ctx context.Context, b *bench) error {
 	sizes := pick(b, []size{{32, peer.Loopback}}, []size{
 		{8, peer.Loopback}, {32, peer.Loopback}, {64, peer.Loopback}, {128, peer.Loopback}, {256, peer.Loopback}, {256, memory}, {512, memory},
 	})
+	if b.nodes != nil {
+		sizes = nil
+		for _, n := range b.nodes {
+			sizes = append(sizes, size{n, peer.Loopback})
+		}
+	}
 	b.Note("Bare sockets send a ping a second and answer it, which is the least that any failure detector costs here.")
 	for s := range progress.Parts(b.Progress, sizes, nil) {
 		libs := libraries()

@@ -6,6 +6,7 @@
 //	go run ./peers -quick             small clusters, in about two minutes
 //	go run ./peers -run idle,kill     some experiments
 //	go run ./peers -repeat 3          each three times, with the least and the most of each figure
+//	go run ./peers -run storm -own -nodes 1024  swim alone, at another size
 //	go run ./peers -run largest -profile DIR    with CPU profiles in DIR
 //
 // Both use their defaults for a LAN: both probe each second and gossip each 200
@@ -22,6 +23,8 @@ import (
 	"os/signal"
 	"runtime"
 	"slices"
+	"strconv"
+	"strings"
 	"syscall"
 	"time"
 
@@ -67,6 +70,8 @@ type bench struct {
 	*report.Report
 	rng     *rand.Rand
 	repeat  int
+	nodes   []int  // the sizes of idle and storm, or nil for the default
+	own     bool   // whether clusters are of swim alone
 	least   int    // the smallest size of largest
 	most    int    // the largest size of largest, 0 for the default
 	profile string // the folder for CPU profiles, or empty
@@ -85,6 +90,8 @@ func main() {
 	flag.IntVar(&b.least, "least", 32, "the `number` of nodes that largest tries first, at least 2")
 	flag.IntVar(&b.most, "most", 0, "the maximum `number` of nodes that largest tries; 0 for 1024, or 32 with -quick")
 	flag.StringVar(&b.profile, "profile", "", "write CPU profiles of largest to this `folder`")
+	flag.BoolVar(&b.own, "own", false, "run clusters of swim alone")
+	flag.Func("nodes", "the `sizes` of the clusters of idle and storm, such as 8,64", b.setNodes)
 	var names []string
 	for _, e := range experiments {
 		names = append(names, e.name)
@@ -103,6 +110,17 @@ func main() {
 	if err := b.run(ctx); err != nil {
 		report.Exit(err)
 	}
+}
+
+func (b *bench) setNodes(list string) error {
+	for text := range strings.SplitSeq(list, ",") {
+		n, err := strconv.Atoi(text)
+		if err != nil || n < 2 {
+			return fmt.Errorf("%q is not a number of at least 2", text)
+		}
+		b.nodes = append(b.nodes, n)
+	}
+	return nil
 }
 
 // run continues after an experiment has failed, since the results of the others help
@@ -154,7 +172,10 @@ func pick[T any](b *bench, small, full T) T {
 // each time, so that garbage which one library leaves in the process does not
 // always burden the other.
 func (b *bench) inTurn(ctx context.Context, libs []peer.Library, do func(l peer.Library) error) error {
-	libs = slices.Clone(libs)
+	libs = slices.DeleteFunc(slices.Clone(libs), func(l peer.Library) bool {
+		_, ours := l.(*peer.Swim)
+		return b.own && !ours
+	})
 	ended := b.Progress.Steps(b.repeat * len(libs))
 	var errs []error
 	for range b.repeat {

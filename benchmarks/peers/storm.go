@@ -20,7 +20,11 @@ func storm(ctx context.Context, b *bench) error {
 	b.Note("All nodes run all the time, so each suspicion and failure is false. Each node counts those that it reports itself: in swim by")
 	b.Note("its events and counters, in memberlist by the metric msg.suspect and NotifyLeave. Afterwards the cluster is watched for %v.", watched)
 	var errs []error
-	for n := range progress.Parts(b.Progress, pick(b, []int{32}, []int{64, 256}), nil) {
+	sizes := b.nodes
+	if sizes == nil {
+		sizes = pick(b, []int{32}, []int{64, 256})
+	}
+	for n := range progress.Parts(b.Progress, sizes, nil) {
 		errs = append(errs, b.inTurn(ctx, libraries(), func(l peer.Library) error {
 			return b.rush(ctx, l, n, watched)
 		}))

@@ -375,6 +375,7 @@ func (m *Machine) postponeComparison() {
 // member before is a newcomer: it is joining and has no other member to ask.
 func (m *Machine) findSender(s *wire.Sender) {
 	ref, ok := m.table.find(s.Name)
+	m.table.sender = ref
 	if m.in.newcomer = !ok || !m.table.peer(ref) || m.table.rows[ref].identity.Epoch != s.Epoch; !m.in.newcomer {
 		m.in.from = ref
 	}

@@ -18,6 +18,15 @@ func (m *Machine) Peer(name string) (wire.Member, bool) {
 	return m.table.member(ref), true
 }
 
+// Share returns an identity that equals id: the one in the table if there is one,
+// so that a second list of the members needs less memory.
+func (m *Machine) Share(id Identity) *Identity {
+	if ref, ok := m.table.find(id.Name); ok && *m.table.rows[ref].identity == id {
+		return m.table.rows[ref].identity
+	}
+	return new(id)
+}
+
 // Peers appends up to n live members to dst. The Selector chooses them, as for
 // gossip.
 func (m *Machine) Peers(dst []wire.Member, n int) []wire.Member {

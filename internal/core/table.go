@@ -53,6 +53,9 @@ type table struct {
 	rows  []row
 	free  []wire.Ref
 	names index
+	// sender is the row that find tries first: several rules look up the sender
+	// of a message. It may be free by now, or belong to another member.
+	sender wire.Ref
 	// changed has the time of the last change of the members that have failed or
 	// left, and of those that have returned since. For others it is not needed.
 	changed map[wire.Ref]time.Duration
@@ -63,6 +66,9 @@ type table struct {
 
 // find returns the Ref of the member with that name.
 func (t *table) find(name string) (wire.Ref, bool) {
+	if id := t.rows[t.sender].identity; id != nil && id.Name == name {
+		return t.sender, true
+	}
 	if name == t.rows[wire.Self].identity.Name {
 		return wire.Self, true
 	}

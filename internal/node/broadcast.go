@@ -48,9 +48,9 @@ func (n *Node) flushBroadcasts(in *inbound) {
 
 // compareMark notices from a ping or an ack that one of the two members has
 // missed broadcasts.
-func (n *Node) compareMark(m *wire.Message) {
+func (n *Node) compareMark(now time.Duration, m *wire.Message) {
 	if m.Kind == protocol.Ping || m.Kind == protocol.Ack {
-		n.broadcasts.CompareMark(n.now(), &m.Sender, uint32(*protocol.Mark(m)))
+		n.broadcasts.CompareMark(now, &m.Sender, uint32(*protocol.Mark(m)))
 		n.flushBroadcasts(nil)
 	}
 }

@@ -14,9 +14,8 @@ import (
 // reached through relays or streams alone stays alive, and only this shows that
 // something is wrong.
 type link struct {
-	measured int64 // the time of the last direct response, in ns since 1970, or 0
-	direct   uint8 // bit i: the i-th last probe had a direct response
-	probed   uint8 // the number of probes, at most linkProbes
+	direct uint8 // bit i: the i-th last probe had a direct response
+	probed uint8 // the number of probes, at most linkProbes
 }
 
 const (
@@ -30,7 +29,6 @@ func (l *link) note(took time.Duration) {
 	l.direct <<= 1
 	if took > 0 {
 		l.direct |= 1
-		l.measured = time.Now().UnixNano()
 	}
 	l.probed = min(l.probed+1, linkProbes)
 }
@@ -41,12 +39,13 @@ func (l *link) degraded() bool {
 	return l.probed >= minLinkProbes && 2*bits.OnesCount8(l.direct) < int(l.probed)
 }
 
-func (p *Peer) addLink(l *link) {
-	if l.measured == 0 { // the round-trip time is that of before a failure
+func (p *Peer) addLink(e *entry) {
+	if e.measured == 0 { // the round-trip time is that of before a failure
 		p.RTT, p.Jitter = 0, 0
 	} else {
-		p.Measured = time.Unix(0, l.measured)
+		p.Measured = time.Unix(0, e.measured)
 	}
+	l := &e.link
 	p.Direct, p.Probed, p.Degraded = bits.OnesCount8(l.direct), int(l.probed), l.degraded()
 }
 
@@ -79,10 +78,12 @@ func (d *directory) noteProbe(m *Member, took time.Duration) {
 	if took > 0 {
 		d.times.note(took)
 	}
-	if e, ok := d.members[m.Name]; ok && e.Epoch == m.Epoch && protocol.Live(e.State) {
+	if e, ok := d.members[m.Name]; ok && e.Epoch == m.Epoch && protocol.Live(e.state) {
 		before := e.link.degraded()
 		e.link.note(took)
-		d.members[m.Name] = e
+		if took > 0 {
+			e.measured = time.Now().UnixNano()
+		}
 		d.countDegraded(before, e.link.degraded())
 	}
 }
@@ -95,14 +96,13 @@ func (d *directory) renewLink(e *entry, c *change) {
 		return
 	}
 	d.countDegraded(e.link.degraded(), false)
-	e.link = link{}
+	e.link, e.measured = link{}, 0
 }
 
 // renewLinks forgets the probes of all members, after this node was cut off.
 func (d *directory) renewLinks() {
-	for name, e := range d.members {
-		e.link = link{measured: e.link.measured}
-		d.members[name] = e
+	for _, e := range d.members {
+		e.link = link{}
 	}
 	d.degraded = 0
 }

@@ -77,10 +77,10 @@ func (n *Node) send(p *core.Packet, i int, unknown bool) {
 		return
 	}
 	out.data = data
-	o := &n.outbox
+	o, now := &n.outbox, n.clock.elapsed()
 	switch {
-	case i < burst && o.prompt && len(o.waiting) == 0 && n.writing.Load() == 0 && n.clock.elapsed() >= o.slowUntil:
-		n.sendNow(out)
+	case i < burst && o.prompt && len(o.waiting) == 0 && n.writing.Load() == 0 && now >= o.slowUntil:
+		n.sendNow(out, now)
 	case unknown && len(o.waiting) >= outboxForUnknown:
 		n.counters.ResponsesFull.Add(1)
 		n.dropped(out)
@@ -89,8 +89,7 @@ func (n *Node) send(p *core.Packet, i int, unknown bool) {
 	}
 }
 
-func (n *Node) sendNow(out *outbound) {
-	began := n.clock.elapsed()
+func (n *Node) sendNow(out *outbound, began time.Duration) {
 	packet, err := n.write(n.outbox.packet[:0], out)
 	n.outbox.packet = packet
 	if now := n.clock.elapsed(); now-began > slowPacket {

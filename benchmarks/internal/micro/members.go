@@ -3,6 +3,7 @@ package micro
 import (
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/hashicorp/memberlist"
 
@@ -14,10 +15,18 @@ import (
 func memberLists(b *bench) error {
 	b.Title("Members()")
 	b.Note("swim returns copies. memberlist returns a new slice of pointers to nodes that it continues to change, without those that failed or left.")
+	b.Note("slices.Clone of the same list is the least that a copy costs.")
 	for members := range progress.Parts(b.Progress, b.pick([]int{1000}, []int{1000, 10000}), nil) {
 		err := b.compare("members", fmt.Sprintf("n=%d", members),
 			subject{swimName, func() (task, error) { return newSwimList(members) }},
 			subject{memberlistName, func() (task, error) { return newMemberlistList(members) }},
+			subject{"slices.Clone", func() (task, error) {
+				l, err := newSwimList(members)
+				if err != nil {
+					return nil, err
+				}
+				return &cloneList{swimList: l, list: l.node.Members()}, nil
+			}},
 		)
 		if err != nil {
 			return err
@@ -81,6 +90,20 @@ func (l *swimList) run(n int) error {
 }
 
 func (l *swimList) end() error { return l.node.Close() }
+
+// cloneList copies a slice of members. Its node only gives the garbage collector
+// the same work.
+type cloneList struct {
+	*swimList
+	list, clone []swim.Member
+}
+
+func (l *cloneList) run(n int) error {
+	for range n {
+		l.clone = slices.Clone(l.list)
+	}
+	return nil
+}
 
 // swimLook reads each member without copying the list.
 type swimLook struct{ *swimList }

@@ -34,6 +34,9 @@ func rowsOf(t *testing.T, out *bytes.Buffer, metric string) map[string]map[strin
 		}
 		library, setting, _ := strings.Cut(r.Setting, ", ")
 		library, _, _ = strings.Cut(library, " ")
+		if library != "swim" && library != "memberlist" { // the floor of an experiment
+			continue
+		}
 		if all[setting] == nil {
 			all[setting] = make(map[string]float64)
 		}

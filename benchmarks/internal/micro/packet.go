@@ -59,7 +59,34 @@ func packets(b *bench) error {
 			}
 		}
 	}
-	return nil
+	return b.compare("packet", "ping", subject{"the benchmark alone", newEcho})
+}
+
+// echo answers each packet without a node. Its cost is that of the benchmark, which
+// all other figures include.
+type echo struct {
+	port    *swimPort
+	answers chan struct{}
+}
+
+func newEcho() (task, error) {
+	e := &echo{newSwimPort(""), make(chan struct{}, maxInFlight)}
+	go func() {
+		for {
+			if _, _, err := e.port.ReadPacket(nil); err != nil {
+				return
+			}
+			e.answers <- struct{}{}
+		}
+	}()
+	return e, nil
+}
+
+func (e *echo) prepare(int) error { return nil }
+func (e *echo) end() error        { return e.port.Close() }
+
+func (e *echo) run(n int) error {
+	return exchange(n, 1, e.answers, func(_ int, end <-chan time.Time) error { return e.port.push(nil, peerAddr, end) })
 }
 
 // exchange hands in n packets, of which up to inFlight are unanswered at a

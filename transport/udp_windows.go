@@ -1,6 +1,10 @@
 package transport
 
-import "syscall"
+import (
+	"net"
+	"net/netip"
+	"syscall"
+)
 
 // refuseBroadcast disables broadcasts, which Go enables for every datagram
 // socket. A node sends to the addresses that members advertise. If one of them
@@ -11,3 +15,11 @@ func refuseBroadcast(_, _ string, c syscall.RawConn) error {
 		_ = syscall.SetsockoptInt(syscall.Handle(fd), syscall.SOL_SOCKET, syscall.SO_BROADCAST, 0)
 	})
 }
+
+// immediate sends nothing on Windows, where any write to a socket of package net
+// may wait.
+type immediate struct{}
+
+func newImmediate(*net.UDPConn) *immediate { return nil }
+
+func (*immediate) send([]byte, netip.AddrPort) bool { return false }

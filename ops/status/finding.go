@@ -1,7 +1,6 @@
 package status
 
 import (
-	"cmp"
 	"slices"
 
 	"github.com/swim-go/swim"
@@ -23,8 +22,8 @@ type Finding struct {
 // rules are the checks of a report, the worst problem first. A rule that
 // explains something sets it aside, so that no later one reports it again.
 var rules = []func(*examination){
-	findConflicts, findIsolated, findSplit, findOutage, findFailed, findSilent, findSuspects,
-	findBadHosts, findBadLinks, findBlockedStreams, findForeign, findKeys, findClocks,
+	findConflicts, findAlone, findIsolated, findSplit, findOutage, findFailed, findSilent, findSuspects,
+	findBlockedPackets, findBadHosts, findBadLinks, findBlockedStreams, findForeign, findKeys, findClocks,
 	findDelayed, findStalled, findFull, findSettings, findVersions, findMute,
 }
 
@@ -34,19 +33,26 @@ func diagnose(r *Report) []Finding {
 	for i := range r.Members {
 		e.members[r.Members[i].Name] = &r.Members[i]
 	}
+	// A member that is silent or gone explains its links.
+	e.links = slices.DeleteFunc(e.links, func(l badLink) bool {
+		return e.stopped(l.a) || e.stopped(l.b)
+	})
 	for _, rule := range rules {
 		rule(e)
 	}
-	slices.SortStableFunc(e.found, func(a, b Finding) int { return cmp.Compare(rank(a), rank(b)) })
+	slices.SortStableFunc(e.found, func(a, b Finding) int { return trueFirst(!a.Note, !b.Note) })
 	return append([]Finding{}, e.found...) // [] in JSON, not null
 }
 
-// rank puts notes last.
-func rank(f Finding) int {
-	if f.Note {
-		return 1
+// trueFirst orders true before false.
+func trueFirst(a, b bool) int {
+	switch {
+	case a == b:
+		return 0
+	case a:
+		return -1
 	}
-	return 0
+	return 1
 }
 
 // examination is the work on one report.
@@ -78,6 +84,11 @@ func (e *examination) live(name string) bool {
 	return m != nil && (m.State == swim.Alive || m.State == swim.Suspect)
 }
 
+// stopped reports whether a member is gone, or responds to nothing.
+func (e *examination) stopped(name string) bool {
+	return !e.live(name) || slices.Contains(e.Silent, name) && !e.reached[name]
+}
+
 // badLink is a pair of live members of which at least one hardly hears the
 // other.
 type badLink struct {
@@ -87,15 +98,17 @@ type badLink struct {
 
 // badLinks returns each pair once.
 func badLinks(r *Report) (links []badLink) {
+	index := make(map[[2]string]int)
 	for _, v := range r.Views {
 		for _, p := range v.Peers {
 			if !p.Degraded || p.State != swim.Alive {
 				continue
 			}
 			l := badLink{min(v.Name, p.Name), max(v.Name, p.Name), p.Direct, p.Probed}
-			i := slices.IndexFunc(links, func(o badLink) bool { return o.a == l.a && o.b == l.b })
+			i, known := index[[2]string{l.a, l.b}]
 			switch {
-			case i < 0:
+			case !known:
+				index[[2]string{l.a, l.b}] = len(links)
 				links = append(links, l)
 			case l.direct < links[i].direct:
 				links[i] = l

@@ -88,9 +88,11 @@ func (s *Status) serveAlive(w http.ResponseWriter, _ *http.Request) {
 		close(worked)
 	}()
 	select {
-	case <-s.node.Done():
-		unavailable(w, "the node has stopped: "+s.node.Err().Error())
-	case <-worked:
+	case <-worked: // also if the node has stopped
+		if err := s.node.Err(); err != nil {
+			unavailable(w, "the node has stopped: "+err.Error())
+			return
+		}
 		_, _ = w.Write([]byte("alive\n"))
 	case <-time.After(aliveTime):
 		unavailable(w, "the node did not react within "+aliveTime.String())
@@ -102,10 +104,8 @@ func (s *Status) serveAlive(w http.ResponseWriter, _ *http.Request) {
 // would take all replicas of a service out of service at once. With the
 // parameter "now" it does follow.
 func (s *Status) serveReady(w http.ResponseWriter, r *http.Request) {
-	ended, cancel := context.WithCancel(context.Background())
-	cancel() // Ready answers at once
 	_, now := r.URL.Query()["now"]
-	err := s.node.Ready(ended)
+	err := s.readyNow()
 	if err == nil {
 		s.ready.Store(true)
 	}
@@ -115,6 +115,13 @@ func (s *Status) serveReady(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	_, _ = w.Write([]byte("ready\n"))
+}
+
+// readyNow returns the result of Ready without waiting.
+func (s *Status) readyNow() error {
+	ended, cancel := context.WithCancel(context.Background())
+	cancel()
+	return s.node.Ready(ended)
 }
 
 func unavailable(w http.ResponseWriter, reason string) {

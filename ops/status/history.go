@@ -1,6 +1,7 @@
 package status
 
 import (
+	"cmp"
 	"slices"
 	"sync"
 	"time"
@@ -16,9 +17,6 @@ const (
 	// maxSamples is their number: those of the last minute.
 	sampleInterval = 10 * time.Second
 	maxSamples     = 7
-	// conflictTime is the time for which a name conflict is reported after
-	// the last encounter.
-	conflictTime = time.Minute
 )
 
 // history is the recent past of a node. Most problems show in changes,
@@ -27,12 +25,13 @@ type history struct {
 	mu       sync.Mutex
 	changes  []control.Change // the latest last
 	samples  []sample         // the latest last
-	conflict control.Change
+	conflict string           // the address of the last other process with this name
 }
 
 type sample struct {
-	at      time.Time
-	stalled time.Duration
+	at        time.Time
+	stalled   time.Duration
+	conflicts uint64
 }
 
 func (h *history) note(e *swim.Event) {
@@ -44,7 +43,7 @@ func (h *history) note(e *swim.Event) {
 	}
 	h.changes = append(h.changes, c)
 	if e.Kind == swim.EventConflict {
-		h.conflict = c
+		h.conflict = e.Member.Addr
 	}
 }
 
@@ -54,7 +53,7 @@ func (h *history) sample(s swim.Stats) {
 	if len(h.samples) == maxSamples {
 		h.samples = slices.Delete(h.samples, 0, 1)
 	}
-	h.samples = append(h.samples, sample{time.Now(), s.Stalled})
+	h.samples = append(h.samples, sample{time.Now(), s.Stalled, s.Protocol.NameConflicts})
 }
 
 // latest returns the events, the latest first.
@@ -78,12 +77,13 @@ func (h *history) stalled(now swim.Stats) float64 {
 }
 
 // conflicting returns the address of another process with the name of this
-// node.
-func (h *history) conflicting() string {
+// node, if there was one in the last minute. Its event comes only once, and
+// perhaps before New.
+func (h *history) conflicting(now swim.Stats) string {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if h.conflict.At.IsZero() || time.Since(h.conflict.At) > conflictTime {
+	if now.Protocol.NameConflicts == h.samples[0].conflicts {
 		return ""
 	}
-	return h.conflict.Member.Addr
+	return cmp.Or(h.conflict, "an address that its log has")
 }

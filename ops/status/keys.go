@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"slices"
 	"sync"
 	"time"
 
@@ -51,12 +52,19 @@ type rotation struct {
 	key    security.Key          // the new one, or the zero Key
 }
 
-// current returns the key of a rotation that has not ended here, or the zero
-// Key.
-func (r *rotation) current() security.Key {
-	r.mu.Lock()
-	defer r.mu.Unlock()
+// pending returns the key of a rotation that has not ended here, or the zero
+// Key. A reload that removes the key ends the rotation. r.mu is locked.
+func (r *rotation) pending(keys *security.Keyring) security.Key {
+	if !slices.Contains(keys.Keys(), r.key.ID()) {
+		r.key = security.Key{}
+	}
 	return r.key
+}
+
+func (s *Status) rotatingKey() security.Key {
+	s.rotation.mu.Lock()
+	defer s.rotation.mu.Unlock()
+	return s.rotation.pending(s.options.Keys)
 }
 
 // answerKey takes one step at this member.
@@ -86,6 +94,9 @@ func (s *Status) answerKey(_ context.Context, _ swim.Member, payload []byte) ([]
 // without effect.
 func (s *Status) takeStep(r keyRequest) error {
 	keys := s.options.Keys
+	if id := s.rotation.pending(keys).ID(); r.Step != addKey && id != "" && id != r.ID {
+		return fmt.Errorf("another rotation, to key %s, has begun here", id)
+	}
 	switch r.Step {
 	case addKey:
 		key, err := security.ParseKey(r.Secret)

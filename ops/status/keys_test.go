@@ -175,3 +175,59 @@ func TestKeyStepsAreSealed(t *testing.T) {
 		}
 	})
 }
+
+// After a leak, the key of an interrupted rotation has leaked too.
+func TestReloadEndsARotation(t *testing.T) {
+	bubble(t, 1, sealed(t), func(t *testing.T, c *cluster) {
+		s, leaked := c.statuses[0], security.GenerateKey()
+		err := s.takeStep(keyRequest{Step: addKey, Secret: leaked.Secret()})
+		if err := errors.Join(err, s.options.Keys.Replace(security.GenerateKey())); err != nil {
+			t.Fatal(err)
+		}
+		c.want(0, "1 member answered")
+		if _, problem := c.rotate(0, `{"do":"rotate"}`); problem != "" || c.wantKeys(0) == leaked.ID() {
+			t.Errorf("the leaked key is in use, or: %s", problem)
+		}
+	})
+}
+
+// One rotation does not remove the key that another one is about to use.
+func TestOverlappingRotations(t *testing.T) {
+	bubble(t, 1, sealed(t), func(t *testing.T, c *cluster) {
+		a, b := security.GenerateKey(), security.GenerateKey()
+		take := func(step string, key security.Key) error {
+			return c.statuses[0].takeStep(keyRequest{Step: step, ID: key.ID(), Secret: key.Secret()})
+		}
+		if err := errors.Join(take(addKey, a), take(useKey, a), take(addKey, b)); err != nil {
+			t.Fatal(err)
+		}
+		if take(removeKeys, a) == nil || take(useKey, b) != nil {
+			t.Error("the earlier rotation went on, or the later one did not")
+		}
+	})
+}
+
+// A node that has not joined would lock itself out.
+func TestNoRotationBeforeTheJoin(t *testing.T) {
+	bubble(t, 0, nil, func(t *testing.T, c *cluster) {
+		o := sealed(t)(0)
+		c.startOutside(swim.Config{Seeds: []string{"gone"}, Sealer: o.Sealer}, o)
+		if steps, problem := c.rotate(0, `{"do":"rotate"}`); len(steps) > 0 || problem == "" {
+			t.Errorf("%v, %s", steps, problem)
+		}
+	})
+}
+
+// The member that rotates may not know all that others know.
+func TestRotationNeedsTheMembersOfAllViews(t *testing.T) {
+	for _, rest := range []string{`"alive":3`, `"alive":2,"peers":[{"name":"x","state":"failed"}]`} {
+		bubble(t, 2, sealed(t), func(t *testing.T, c *cluster) {
+			c.statuses[1].queries.Handle(viewQuestion, func(context.Context, swim.Member, []byte) ([]byte, error) {
+				return []byte(`{"name":"node-1","keys":["k"],` + rest + `}`), nil
+			})
+			if steps, problem := c.rotate(0, `{"do":"rotate"}`); len(steps) > 0 || !strings.Contains(problem, "locked out") {
+				t.Errorf("%s: %v, %s", rest, steps, problem)
+			}
+		})
+	}
+}

@@ -24,7 +24,7 @@ const (
 
 // pingAll pings live members and updates the state of the links to them. It
 // takes at most two thirds of the time that is left for the answer.
-func (s *Status) pingAll(ctx context.Context, all []swim.Peer) {
+func (s *Status) pingAll(ctx context.Context, all []Peer) {
 	timeout := s.node.Timing().ProbeTimeout
 	if end, limited := ctx.Deadline(); limited {
 		available := time.Until(end) * 2 / 3
@@ -33,7 +33,7 @@ func (s *Status) pingAll(ctx context.Context, all []swim.Peer) {
 		ctx, cancel = context.WithTimeout(ctx, available)
 		defer cancel()
 	}
-	targets := make(chan *swim.Peer)
+	targets := make(chan *Peer)
 	var pings sync.WaitGroup
 	for range parallelPings {
 		pings.Go(func() {
@@ -53,13 +53,13 @@ func (s *Status) pingAll(ctx context.Context, all []swim.Peer) {
 // link first. In a large cluster, these are the ones that follow it by name. So
 // the members of a cluster of up to 2*maxPinged ping each other in at least one
 // direction, which tests both.
-func toPing(all []swim.Peer, self string) (targets []*swim.Peer) {
+func toPing(all []Peer, self string) (targets []*Peer) {
 	for i := range all {
 		if live(all[i].State) {
 			targets = append(targets, &all[i])
 		}
 	}
-	order := func(p *swim.Peer) int {
+	order := func(p *Peer) int {
 		switch {
 		case p.Degraded:
 			return 0
@@ -68,7 +68,7 @@ func toPing(all []swim.Peer, self string) (targets []*swim.Peer) {
 		}
 		return 2
 	}
-	slices.SortFunc(targets, func(a, b *swim.Peer) int {
+	slices.SortFunc(targets, func(a, b *Peer) int {
 		if d := order(a) - order(b); d != 0 {
 			return d
 		}
@@ -79,7 +79,7 @@ func toPing(all []swim.Peer, self string) (targets []*swim.Peer) {
 
 // pingPeer updates the state of the link to one member. One response shows
 // that a good link is still good, and three that a bad one is good again.
-func (s *Status) pingPeer(ctx context.Context, p *swim.Peer, timeout time.Duration) {
+func (s *Status) pingPeer(ctx context.Context, p *Peer, timeout time.Duration) {
 	answered := 0
 	for range pingTries {
 		took, err := s.ping(ctx, p.Name, timeout)
@@ -91,6 +91,8 @@ func (s *Status) pingPeer(ctx context.Context, p *swim.Peer, timeout time.Durati
 			}
 		case ctx.Err() != nil || !errors.Is(err, swim.ErrUnconfirmed):
 			return // nothing was sent, or there was no time, which says nothing
+		default:
+			p.Lost++
 		}
 	}
 	switch answered {
@@ -99,6 +101,26 @@ func (s *Status) pingPeer(ctx context.Context, p *swim.Peer, timeout time.Durati
 	case 0:
 		p.Direct, p.Probed, p.Degraded = 0, pingTries, true
 	}
+}
+
+// pingSilent returns the silent members that respond to a ping. Their processes
+// run, so their answers were lost in another way.
+func (s *Status) pingSilent(ctx context.Context, silent []string) map[string]bool {
+	var (
+		pings sync.WaitGroup
+		mu    sync.Mutex
+	)
+	reached := make(map[string]bool)
+	for _, name := range silent {
+		pings.Go(func() {
+			_, err := s.ping(ctx, name, s.node.Timing().ProbeTimeout)
+			mu.Lock()
+			defer mu.Unlock()
+			reached[name] = err == nil
+		})
+	}
+	pings.Wait()
+	return reached
 }
 
 func (s *Status) ping(ctx context.Context, name string, timeout time.Duration) (time.Duration, error) {

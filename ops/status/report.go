@@ -43,6 +43,9 @@ type Report struct {
 	Mute   []string `json:"mute,omitempty"`
 	// Members are all members that By knows, itself included.
 	Members []swim.Peer `json:"members"`
+
+	alone   bool            // By should have joined a cluster, and has not
+	reached map[string]bool // the Silent members that respond to a ping
 }
 
 // OK reports whether nothing is wrong.
@@ -50,7 +53,7 @@ func (r *Report) OK() bool {
 	return !slices.ContainsFunc(r.Findings, func(f Finding) bool { return !f.Note })
 }
 
-// Report asks all members for their views. It waits up to 2 seconds for them,
+// Report asks all members for their views. It waits 2 seconds for slow ones,
 // and returns a report of the last 5 seconds if there is one.
 func (s *Status) Report(ctx context.Context) (*Report, error) {
 	s.asking.Lock()
@@ -58,7 +61,8 @@ func (s *Status) Report(ctx context.Context) (*Report, error) {
 	if s.latest != nil && time.Since(s.latest.At) < reportAge {
 		return s.latest, nil
 	}
-	r, err := s.ask(ctx, viewRequest{}, askTime)
+	// If this viewer goes away, the next one must not find all members silent.
+	r, err := s.ask(context.WithoutCancel(ctx), viewRequest{}, askTime)
 	if err == nil {
 		s.latest = r
 	}
@@ -84,15 +88,22 @@ func (s *Status) Examine(ctx context.Context, wait time.Duration) (*Report, erro
 
 // ask asks all members once.
 func (s *Status) ask(ctx context.Context, request viewRequest, wait time.Duration) (*Report, error) {
-	ctx, cancel := context.WithTimeout(ctx, wait)
+	round, cancel := context.WithTimeout(ctx, wait)
 	defer cancel()
 	r := &Report{At: time.Now(), By: s.node.Local().Name}
 	if s.queries == nil {
-		r.Views = append(r.Views, s.view(ctx, request))
-	} else if err := s.collect(ctx, request, r); err != nil {
+		r.Views = append(r.Views, s.view(round, request))
+	} else if err := s.collect(round, request, r); err != nil {
 		return nil, err
 	}
-	r.Members = s.members()
+	r.reached = s.pingSilent(ctx, r.Silent)
+	if request.Ping {
+		s.retestStreams(ctx, r, wait)
+	}
+	if r.Members = s.members(); len(r.Members) == 1 {
+		stats := s.node.Stats()
+		r.alone = stats.SeedsAsked > 0 && stats.SeedsSilent == stats.SeedsAsked || s.readyNow() != nil
+	}
 	slices.SortFunc(r.Views, func(a, b *View) int { return compareNames(a.Name, b.Name) })
 	slices.SortFunc(r.Silent, compareNames)
 	slices.SortFunc(r.Mute, compareNames)

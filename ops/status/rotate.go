@@ -75,8 +75,7 @@ func (s *Status) confirm(ctx context.Context, without []string, step, id string)
 func (s *Status) allViews(ctx context.Context, without []string) ([]*View, error) {
 	for _, m := range s.node.Members(swim.Suspect, swim.Failed) {
 		if !slices.Contains(without, m.Name) {
-			return nil, fmt.Errorf("swim: %s is %s, and would be locked out when it returns; "+
-				"wait until it is back, or leave it behind with -without %s", m.Name, m.State, m.Name)
+			return nil, lockedOut(m.Name, m.State)
 		}
 	}
 	r, err := s.ask(ctx, viewRequest{}, stepTime)
@@ -86,12 +85,28 @@ func (s *Status) allViews(ctx context.Context, without []string) ([]*View, error
 	if missing := append(r.Silent, r.Mute...); len(missing) > 0 {
 		return nil, fmt.Errorf("swim: %s did not answer, and would be locked out", list(missing))
 	}
+	if r.alone {
+		return nil, fmt.Errorf("swim: %s has not joined its cluster, and would be locked out", r.By)
+	}
 	for _, v := range r.Views {
 		if len(v.Keys) == 0 {
 			return nil, fmt.Errorf("swim: %s does not let others change its keys; pass them to its status.New", v.Name)
 		}
+		if v.Alive > len(r.Views) {
+			return nil, fmt.Errorf("swim: %s knows members that were not asked, and would be locked out; see swim doctor", v.Name)
+		}
+		for _, p := range v.Peers {
+			if _, known := s.node.Member(p.Name); !known && p.State != swim.Left && !slices.Contains(without, p.Name) {
+				return nil, lockedOut(p.Name, p.State)
+			}
+		}
 	}
 	return r.Views, nil
+}
+
+func lockedOut(name string, state swim.State) error {
+	return fmt.Errorf("swim: %s is %s, and would be locked out when it returns; "+
+		"wait until it is back, or leave it behind with -without %s", name, state, name)
 }
 
 // newKey returns the key of the rotation that was interrupted, or another one.
@@ -101,7 +116,7 @@ func (s *Status) newKey(views []*View) (security.Key, error) {
 		if v.Rotating == "" {
 			continue
 		}
-		if key := s.rotation.current(); key.ID() == v.Rotating {
+		if key := s.rotatingKey(); key.ID() == v.Rotating {
 			return key, nil
 		}
 		return security.Key{}, fmt.Errorf("swim: a rotation to key %s was interrupted; finish it at %s, which has that key", v.Rotating, v.Name)

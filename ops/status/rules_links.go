@@ -2,6 +2,7 @@ package status
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 
 	"github.com/swim-go/swim"
@@ -11,34 +12,73 @@ import (
 // the links, the likely cause.
 const minBadLinks = 3
 
+// findBlockedPackets reports a network without UDP as one problem. A member has
+// time for no more than parallelPings peers then.
+func findBlockedPackets(e *examination) {
+	count := make(map[string]int)
+	for _, l := range e.links {
+		count[l.a]++
+		count[l.b]++
+	}
+	var names []string
+	for _, v := range e.Views {
+		if count[v.Name] < min(len(e.Views)-1, parallelPings) {
+			return
+		}
+		names = append(names, v.Name)
+	}
+	if len(names) > 1 {
+		e.find("UDP", list(names)+" answer, but the pings between them are lost",
+			"let firewalls pass UDP as well as TCP between all members", names...)
+		e.links = nil
+	}
+}
+
+// lossyLinks returns for each member the peers with which it has lost pings.
+func (e *examination) lossyLinks() map[string]map[string]bool {
+	lossy := make(map[string]map[string]bool)
+	for name := range e.members {
+		lossy[name] = make(map[string]bool)
+	}
+	for _, v := range e.Views {
+		for _, p := range v.Peers {
+			if (p.Degraded || p.Lost > 0) && !e.stopped(v.Name) && !e.stopped(p.Name) {
+				lossy[v.Name][p.Name], lossy[p.Name][v.Name] = true, true
+			}
+		}
+	}
+	return lossy
+}
+
 // findBadHosts reports members that most others hardly hear as one problem
-// each.
+// each. If a host loses some of its packets, a few of its links lose all pings
+// by chance, and most lose one.
 func findBadHosts(e *examination) {
+	lossy := e.lossyLinks()
 	for {
-		count := make(map[string]int)
-		worst := ""
+		worst, count := "", 0
 		for _, l := range e.links {
 			for _, name := range []string{l.a, l.b} {
-				if count[name]++; worst == "" || count[name] > count[worst] || count[name] == count[worst] && name < worst {
-					worst = name
+				if n := len(lossy[name]); n > count || n == count && name < worst {
+					worst, count = name, n
 				}
 			}
 		}
-		others := len(e.Views) - 1
-		if count[worst] < minBadLinks || 2*count[worst] < others {
+		others := max(len(e.Views)-1, count)
+		if count < minBadLinks || 2*count < others {
 			return
 		}
-		e.find("HOST", fmt.Sprintf("%s and %d of %s hardly hear each other", worst, count[worst], counted(others, "other member")),
+		e.find("HOST", fmt.Sprintf("%s and %d of %s hardly hear each other", worst, count, counted(others, "other member")),
 			"look at the load, the packet loss and the firewall of "+host(e.addr(worst)), worst)
 		e.links = slices.DeleteFunc(e.links, func(l badLink) bool { return l.a == worst || l.b == worst })
+		for name := range lossy[worst] {
+			delete(lossy[name], worst)
+		}
 	}
 }
 
 func findBadLinks(e *examination) {
 	for _, l := range e.links {
-		if slices.Contains(e.Silent, l.a) || slices.Contains(e.Silent, l.b) || !e.live(l.a) || !e.live(l.b) {
-			continue
-		}
 		how := "do not hear each other"
 		if l.direct > 0 {
 			how = "hardly hear each other"
@@ -49,26 +89,20 @@ func findBadLinks(e *examination) {
 }
 
 func findBlockedStreams(e *examination) {
-	by := make(map[string][]string)
-	var names []string
-	for _, v := range e.Views {
-		for _, p := range v.Peers {
-			if p.StreamsBlocked && p.State == swim.Alive {
-				if by[p.Name] == nil {
-					names = append(names, p.Name)
-				}
-				by[p.Name] = append(by[p.Name], v.Name)
-			}
-		}
+	by := e.blockedStreams()
+	names := slices.SortedFunc(maps.Keys(by), compareNames)
+	if len(names) >= minOutage {
+		e.find("TCP", fmt.Sprintf("%d members respond over UDP, but not over TCP: %s", len(names), list(names)),
+			"let firewalls pass TCP as well as UDP between all members", names...)
+		return
 	}
-	slices.SortFunc(names, compareNames)
 	for _, name := range names {
 		e.find("TCP", fmt.Sprintf("%s responds to %s over UDP, but not over TCP", name, list(by[name])),
 			"let firewalls pass TCP as well as UDP to "+e.addr(name), name)
 	}
 }
 
-// foreign explains refusals, by their reason. Others are reported as they are.
+// foreign explains refusals, by their reason. Others are not reported.
 var foreign = map[string]struct{ kind, text, next string }{
 	"UnknownKey":   {"KEY", "it has another key", "give it the key file of the cluster, or stop it"},
 	"Forged":       {"KEY", "its messages are not authentic", "give it the sealer and the key file of the cluster, or stop it"},
@@ -76,7 +110,21 @@ var foreign = map[string]struct{ kind, text, next string }{
 	"Sealed":       {"KEY", "it encrypts, and they do not", "start all members with the same key file"},
 	"ClockSkew":    {"CLOCK", "its clock differs by minutes", "set the clock there, and see why it is not synchronized"},
 	"Refused":      {"ADMIT", "Config.Admit rejects it", "see the log for the reason, or stop it"},
-	"OtherVersion": {"VERSION", "it has another version of the protocol", "finish the upgrade"},
+	"OtherVersion": {"VERSION", "it is another program, or has another version of the protocol", "if it is a member, finish the upgrade"},
+	"OtherCluster": {"CLUSTER", "it has another cluster name", "give it the name of this cluster, or correct its seeds"},
+}
+
+// serious reports whether a refusal is a problem even if its source is no
+// member. Port scanners and neighboring clusters cause the others.
+func serious(reason string) bool {
+	return foreign[reason].kind != "" && reason != "OtherVersion" && reason != "OtherCluster"
+}
+
+// refused reports whether findForeign explains the failure of a member.
+func (e *examination) refused(m *swim.Peer) bool {
+	return slices.ContainsFunc(e.Views, func(v *View) bool {
+		return slices.ContainsFunc(v.Refusals, func(r swim.Refusal) bool { return r.From == m.Addr && serious(r.Reason) })
+	})
 }
 
 // findForeign reports the sources of rejected packets, with all members that
@@ -111,6 +159,10 @@ func findForeign(e *examination) {
 		if len(by[s]) == 1 {
 			verb = "refuses"
 		}
-		e.find(why.kind, fmt.Sprintf("%s %s %s: %s", list(by[s]), verb, name, why.text), why.next, by[s]...)
+		report := e.note
+		if serious(s.reason) {
+			report = e.find
+		}
+		report(why.kind, fmt.Sprintf("%s %s %s: %s", list(by[s]), verb, name, why.text), why.next, by[s]...)
 	}
 }

@@ -19,6 +19,13 @@ func findConflicts(e *examination) {
 	}
 }
 
+func findAlone(e *examination) {
+	if e.alone {
+		e.find("ALONE", e.By+" has not joined a cluster",
+			"read the cause in its log, or in the error of: swim join ADDRESS", e.By)
+	}
+}
+
 func findIsolated(e *examination) {
 	for _, v := range e.Views {
 		if v.Isolated {
@@ -99,6 +106,9 @@ func findOutage(e *examination) {
 func findFailed(e *examination) {
 	for _, m := range e.in(swim.Failed) {
 		reason := e.reason(m)
+		if e.refused(m) && !fromHost(reason) {
+			continue
+		}
 		next := "see whether " + host(m.Addr) + " is up, and whether the process there runs or is stopped"
 		if fromHost(reason) {
 			next = "the host is up and the process is not: read its log and start it again"
@@ -132,9 +142,20 @@ func (e *examination) reason(m *swim.Peer) string {
 
 // findSilent reports members that take part and do not answer questions.
 func findSilent(e *examination) {
-	silent := slices.DeleteFunc(slices.Clone(e.Silent), func(name string) bool {
-		return !e.live(name) // it has failed meanwhile
-	})
+	var silent, running []string
+	for _, name := range e.Silent {
+		switch {
+		case !e.live(name): // it has failed meanwhile
+		case e.reached[name]:
+			running = append(running, name)
+		default:
+			silent = append(silent, name)
+		}
+	}
+	if len(running) > 0 {
+		e.find("SILENT", "pings reach "+list(running)+", but no answer arrived in time",
+			"look for a firewall that drops TCP, a Delegate that blocks, or a program without package query", running...)
+	}
 	if len(silent) >= minOutage {
 		e.find("SILENT", fmt.Sprintf("%s did not answer in time: %s", counted(len(silent), "live member"), list(silent)),
 			"ask again in 10 seconds; if it lasts, look at the load and the network of "+host(e.addr(e.By)), silent...)
@@ -168,7 +189,7 @@ func findDelayed(e *examination) {
 	for _, v := range e.Views {
 		if v.Delayed {
 			e.find("DELAYED", v.Name+" was declared failed repeatedly, and waits before it returns",
-				"look at the load and the network of "+host(e.addr(v.Name)), v.Name)
+				"see whether others reach it at "+e.addr(v.Name)+", and look at its load and its network", v.Name)
 		}
 	}
 }
@@ -212,7 +233,7 @@ func age(now, then time.Time) string {
 
 // host returns an address without its port.
 func host(addr string) string {
-	if i := strings.LastIndexByte(addr, ':'); i > 0 {
+	if i := strings.LastIndexByte(addr, ':'); i > 0 && !strings.HasSuffix(addr, "]") {
 		return addr[:i]
 	}
 	return addr

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/swim-go/swim"
 )
 
 // minority returns the members whose value differs from that of most, and the
@@ -76,15 +78,19 @@ func findClocks(e *examination) {
 // findSettings reports members with another timing, which suspect others too
 // early or too late.
 func findSettings(e *examination) {
-	t := reflect.TypeFor[View]()
-	timing, _ := t.FieldByName("Timing")
-	for i := range timing.Type.NumField() {
-		field := timing.Type.Field(i).Name
+	var fields, values, members []string
+	timing := reflect.TypeFor[swim.Timing]()
+	for i := range timing.NumField() {
 		value := func(v *View) string { return fmt.Sprint(reflect.ValueOf(v.Timing).Field(i)) }
 		if names, common := e.minority(value); len(names) > 0 {
-			e.find("SETTINGS", fmt.Sprintf("%s and the others have different values of Timing.%s; most have %s", list(names), field, common),
-				"use the same Timing on all members", names...)
+			fields, values = append(fields, timing.Field(i).Name), append(values, common)
+			members = append(members, names...)
 		}
+	}
+	slices.SortFunc(members, compareNames)
+	if members = slices.Compact(members); len(members) > 0 {
+		e.find("SETTINGS", fmt.Sprintf("%s and the others have different values of Timing.%s; most have %s", list(members), list(fields), list(values)),
+			"use the same Timing or preset on all members", members...)
 	}
 }
 

@@ -2,6 +2,7 @@ package status
 
 import (
 	"cmp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -104,26 +105,63 @@ func TestRules(t *testing.T) {
 		"version":       {func(r *Report) { r.Views[3].Version = "v2" }, []string{"*VERSION dan"}},
 		"mute":          {func(r *Report) { r.Mute = []string{"eva"} }, []string{"*MUTE eva"}},
 	} {
-		r := healthy()
-		c.damage(r)
-		var got []string
-		for _, f := range diagnose(r) {
-			text := f.Kind + " " + f.Text
-			if f.Note {
-				text = "*" + text
-			}
-			if got = append(got, text); f.Next == "" || len(f.Members) == 0 {
-				t.Errorf("%s: %q has no next step, or names no member", name, text)
-			}
+		wantFindings(t, name, c.damage, c.want...)
+	}
+}
+
+func wantFindings(t *testing.T, name string, damage func(*Report), want ...string) {
+	t.Helper()
+	r := healthy()
+	damage(r)
+	var got []string
+	for _, f := range diagnose(r) {
+		text := f.Kind + " " + f.Text
+		if f.Note {
+			text = "*" + text
 		}
-		ok := len(got) == len(c.want)
-		for i := 0; ok && i < len(got); i++ {
-			ok = strings.HasPrefix(got[i], c.want[i])
-		}
-		if !ok {
-			t.Errorf("%s:\n%s\nwant:\n%s", name, strings.Join(got, "\n"), strings.Join(c.want, "\n"))
+		if got = append(got, text); f.Next == "" || len(f.Members) == 0 {
+			t.Errorf("%s: %q has no next step, or names no member", name, text)
 		}
 	}
+	if !slices.EqualFunc(got, want, strings.HasPrefix) {
+		t.Errorf("%s:\n%s\nwant:\n%s", name, strings.Join(got, "\n"), strings.Join(want, "\n"))
+	}
+}
+
+func TestOneCauseIsOneFinding(t *testing.T) {
+	wantFindings(t, "no UDP", func(r *Report) {
+		for a := range 5 {
+			for b := range a {
+				r.cut(a, b)
+			}
+		}
+	}, "UDP ")
+	wantFindings(t, "no TCP", func(r *Report) {
+		for a := range 5 {
+			r.peer(a, (a+1)%5).StreamsBlocked = true
+		}
+	}, "TCP 5 members")
+	wantFindings(t, "stopped", func(r *Report) {
+		for a := range 4 {
+			r.cut(a, 4)
+		}
+		r.Views, r.Silent = r.Views[:4], []string{"eva"}
+	}, "SILENT eva")
+	wantFindings(t, "another preset", func(r *Report) { r.Views[3].Timing = swim.WAN() }, "SETTINGS dan")
+	wantFindings(t, "locked out", func(r *Report) {
+		r.fail(4, time.Minute, "")
+		r.Views[0].Refusals = []swim.Refusal{{From: "10.0.0.5:7946", Reason: "UnknownKey"}}
+	}, "KEY ada refuses eva")
+	wantFindings(t, "a host that loses packets", func(r *Report) {
+		r.cut(0, 3)
+		r.peer(1, 3).Lost, r.peer(3, 2).Lost, r.peer(1, 2).Lost = 1, 2, 1
+	}, "HOST dan")
+	wantFindings(t, "a scanner", func(r *Report) {
+		r.Views[0].Refusals = []swim.Refusal{{From: "10.0.0.9:1", Reason: "OtherVersion"}}
+	}, "*VERSION ")
+	wantFindings(t, "IPv6", func(r *Report) {
+		r.Views[0].Refusals = []swim.Refusal{{From: "[fd00::1]:7946", Reason: "UnknownKey"}, {From: "[fd00::1]", Reason: "UnknownKey"}}
+	}, "KEY ada refuses [fd00::1]:7946")
 }
 
 func setKeys(r *Report) {

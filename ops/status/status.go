@@ -67,9 +67,11 @@ type Status struct {
 func New(node *swim.Node, queries *query.Queries, options Options) *Status {
 	s := &Status{node: node, queries: queries, options: options, started: time.Now()}
 	s.rotation.sealer = security.NewSealer(options.Keys)
-	s.history.sample(node.Stats())
+	s.history.sample(swim.Stats{Stalled: node.Stats().Stalled}) // a conflict may precede New
 	if queries != nil {
 		queries.Handle(viewQuestion, s.answerView)
+		queries.Handle(retestQuestion, s.answerRetest)
+		queries.Handle(longQuestion, answerLong)
 		if options.Keys != nil {
 			queries.Handle(keyQuestion, s.answerKey)
 		}

@@ -8,6 +8,7 @@ import (
 	"net/http/httptest"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -26,7 +27,8 @@ type cluster struct {
 	options  func(i int) Options
 	statuses []*Status
 
-	minMembers int // Config.MinMembers of the next nodes
+	blocked    atomic.Value // see firewall
+	minMembers int          // Config.MinMembers of the next nodes
 }
 
 // bubble runs a test with a cluster of n members. options may be nil.
@@ -51,6 +53,7 @@ func (c *cluster) start() {
 	}
 	node := c.Start(func(_ int, cfg *swim.Config) {
 		cfg.Delegate, cfg.MinMembers = queries.Delegate(), c.minMembers
+		cfg.Transport = c.listen(cfg.Name)
 		if o.Sealer != nil {
 			cfg.Sealer = o.Sealer
 		}
@@ -135,8 +138,6 @@ func TestRepairedLinkIsGoodAtOnce(t *testing.T) {
 	})
 }
 
-// A member that has just stopped takes part for some seconds, and does not
-// answer.
 // A probe notices a bad link after some periods for each member of the cluster,
 // so Examine finds it by pings also in large ones.
 func TestLinkIsFoundInLargeClusters(t *testing.T) {
@@ -174,6 +175,8 @@ func TestNoLinkIsBadWithoutPings(t *testing.T) {
 	})
 }
 
+// A member that has just stopped takes part for some seconds, and does not
+// answer.
 func TestStoppedMemberIsSilent(t *testing.T) {
 	bubble(t, 4, nil, func(t *testing.T, c *cluster) {
 		c.Network.Isolate("node-3")
@@ -354,16 +357,17 @@ func TestReportsAreShared(t *testing.T) {
 // The answer of a member stays short in a large cluster.
 func TestViewIsShort(t *testing.T) {
 	v := View{Name: "node-0"}
-	peers := make([]swim.Peer, 1000)
+	peers := make([]Peer, 1000)
 	for i := range peers {
-		peers[i] = swim.Peer{Member: swim.Member{Name: fmt.Sprint("node-", i), State: swim.Alive}}
+		peers[i] = Peer{Name: fmt.Sprint("node-", i), State: swim.Alive}
 		if i >= 500 {
 			peers[i].State = swim.Failed
 		}
 	}
+	peers[999].State, peers[999].Degraded = swim.Alive, true // the failed ones must not hide it
 	v.addPeers(peers)
 	text, err := json.Marshal(v)
-	if err != nil || !v.Partial || len(v.Peers) != maxPeers || v.Peers[0].State != swim.Failed || len(text) > 6<<10 {
+	if err != nil || !v.Partial || len(v.Peers) != maxPeers || !v.Peers[0].Degraded || len(text) > 6<<10 {
 		t.Errorf("%d bytes for %d peers, %v", len(text), len(v.Peers), err)
 	}
 }

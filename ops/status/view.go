@@ -1,10 +1,12 @@
 package status
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
 	"runtime"
+	"slices"
 	"time"
 
 	"github.com/swim-go/swim"
@@ -75,6 +77,8 @@ type Peer struct {
 	Probed         int  `json:"probed"`
 	Degraded       bool `json:"degraded,omitempty"`
 	StreamsBlocked bool `json:"streamsBlocked,omitempty"`
+	// Lost is the number of unanswered pings of [Status.Examine].
+	Lost int `json:"lost,omitempty"`
 }
 
 // viewRequest is the payload of a viewQuestion.
@@ -94,7 +98,10 @@ func (s *Status) answerView(ctx context.Context, _ swim.Member, payload []byte) 
 
 // view returns the view of this node.
 func (s *Status) view(ctx context.Context, request viewRequest) *View {
-	all := s.node.Peers()
+	var all []Peer
+	for _, p := range s.node.Peers() {
+		all = append(all, newPeer(&p))
+	}
 	if request.Ping {
 		s.pingAll(ctx, all)
 	}
@@ -103,18 +110,21 @@ func (s *Status) view(ctx context.Context, request viewRequest) *View {
 		Name: s.node.Local().Name, Digest: fmt.Sprintf("%016x", stats.View),
 		Alive: stats.Alive, Suspect: stats.Suspect, Failed: stats.Failed, Left: stats.Left,
 		Isolated: stats.Isolated, Delayed: stats.Delayed, Health: stats.Health,
-		Stalled: s.history.stalled(stats), Conflict: s.history.conflicting(), Full: full(&stats),
+		Stalled: s.history.stalled(stats), Conflict: s.history.conflicting(stats), Full: full(&stats),
 		Version: s.options.Version, Go: runtime.Version(), Timing: s.node.Timing(),
 		Started: s.started, Now: time.Now(),
 	}
 	v.addPeers(all)
-	for _, r := range s.node.Refusals() {
+	refusals := s.node.Refusals()
+	// The packets of a port scanner must not hide a foreign key.
+	slices.SortStableFunc(refusals, func(a, b swim.Refusal) int { return trueFirst(serious(a.Reason), serious(b.Reason)) })
+	for _, r := range refusals {
 		if time.Since(r.Last) < refusalTime(v.Timing) && len(v.Refusals) < maxRefusals {
 			v.Refusals = append(v.Refusals, r)
 		}
 	}
 	if s.options.Keys != nil {
-		v.Keys, v.Rotating = s.options.Keys.Keys(), s.rotation.current().ID()
+		v.Keys, v.Rotating = s.options.Keys.Keys(), s.rotatingKey().ID()
 	}
 	if s.options.Sealer != nil {
 		v.Sealing = sealing(s.options.Sealer.Plain())
@@ -133,23 +143,29 @@ func (v *View) bounded() bool {
 	return len(v.Peers) <= maxPeers && len(v.Refusals) <= maxRefusals && len(v.Keys) <= maxKeys && len(v.Full) <= maxFull
 }
 
-func (v *View) addPeers(all []swim.Peer) {
-	v.Partial = len(all) > maxPeers
-	for i := range all {
-		p := &all[i]
-		if v.Partial && (len(v.Peers) == maxPeers || p.State == swim.Alive && !p.Degraded && !p.StreamsBlocked) {
-			continue
-		}
-		reason := ""
-		if p.State == swim.Suspect || p.State == swim.Failed {
-			reason = p.Reason
-		}
-		v.Peers = append(v.Peers, Peer{
-			Reason: reason,
-			Name:   p.Name, State: p.State, RTT: p.RTT, Direct: p.Direct, Probed: p.Probed,
-			Degraded: p.Degraded, StreamsBlocked: p.StreamsBlocked,
+func newPeer(p *swim.Peer) Peer {
+	reason := ""
+	if p.State == swim.Suspect || p.State == swim.Failed {
+		reason = p.Reason
+	}
+	return Peer{
+		Name: p.Name, State: p.State, Reason: reason, RTT: p.RTT, Direct: p.Direct, Probed: p.Probed,
+		Degraded: p.Degraded, StreamsBlocked: p.StreamsBlocked,
+	}
+}
+
+// addPeers adds all peers, or the worst ones. After a deployment, hundreds of
+// departed members would otherwise hide a bad link.
+func (v *View) addPeers(all []Peer) {
+	if v.Partial = len(all) > maxPeers; v.Partial {
+		all = slices.DeleteFunc(all, func(p Peer) bool {
+			return p.State == swim.Alive && !p.Degraded && !p.StreamsBlocked && p.Lost == 0
+		})
+		slices.SortStableFunc(all, func(a, b Peer) int {
+			return cmp.Or(trueFirst(live(a.State), live(b.State)), trueFirst(a.Degraded, b.Degraded), cmp.Compare(a.State, b.State))
 		})
 	}
+	v.Peers = all[:min(len(all), maxPeers)]
 }
 
 // full returns the names of the queues that are nearly full.

@@ -2,6 +2,7 @@ package seeds
 
 import (
 	"context"
+	"flag"
 	"slices"
 	"testing"
 	"time"
@@ -52,9 +53,14 @@ func TestAnswers(t *testing.T) {
 	}
 }
 
-// This needs a network interface with multicast. ops/deploy/test/lan.sh brings
-// its own.
+var multicast = flag.Bool("multicast", false, "send multicasts on all network interfaces")
+
+// This sends packets to the local network, so it runs only on request.
+// ops/deploy/test/lan.sh brings a network of its own.
 func TestLAN(t *testing.T) {
+	if !*multicast {
+		t.Skip("no -multicast")
+	}
 	ctx, cancel := context.WithCancel(t.Context())
 	ended := make(chan error, 1)
 	go func() { ended <- AnswerLAN(ctx, t.Name(), func() string { return "10.0.0.1:7946" }) }()
@@ -69,13 +75,13 @@ func TestLAN(t *testing.T) {
 	cancel()
 	answerErr := <-ended
 	if answerErr != nil {
-		t.Skip(answerErr) // no interface, or another program has the port
+		t.Fatal(answerErr) // no interface, or another program has the port
 	}
 	if err != nil || len(found) > 1 {
 		t.Errorf("%v, %v", found, err)
 	}
 	if len(found) == 0 {
-		t.Skip("this network drops multicasts")
+		t.Fatal("this network drops multicasts")
 	}
 	if othersErr != nil || len(others) > 0 {
 		t.Errorf("another cluster: %v, %v", others, othersErr)

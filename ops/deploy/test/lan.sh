@@ -30,3 +30,4 @@ eventually 30 swim cora doctor
 echo "\$ swim members"
 swim cora members -format '{{.Name}} {{.Addr}} {{.State}}'
 lists dan "dan " || fail "a member of another cluster was found"
+nsenter -t "$host" -n go test ./seeds -count=1 -run TestLAN -multicast >"$work/last" || fail "$(cat "$work/last")"

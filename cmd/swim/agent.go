@@ -28,6 +28,8 @@ const (
 	leaveTime = 6 * time.Second
 	// headerTime is the maximum time for the head of an HTTP request.
 	headerTime = 5 * time.Second
+	// idleTime is the maximum time between two requests of a connection.
+	idleTime = 2 * time.Minute
 )
 
 func agentCommand(c *call) func(context.Context, []string) error {
@@ -53,11 +55,15 @@ type agent struct {
 	status  *status.Status
 	keys    *security.Keyring
 	hook    *hook
+	servers []*http.Server
 }
 
 func runAgent(ctx context.Context, c *call, o *options) error {
 	a := &agent{options: o, log: o.logger()}
 	slog.SetDefault(a.log)
+	hangups := make(chan os.Signal, 1) // first: an early one would end the process
+	signal.Notify(hangups, syscall.SIGHUP)
+	defer signal.Stop(hangups)
 	cfg, err := o.config(a.log)
 	if err != nil {
 		return err
@@ -76,43 +82,67 @@ func runAgent(ctx context.Context, c *call, o *options) error {
 		return err
 	}
 	defer func() { _ = control.Close() }()
+	var page net.Listener
+	if o.http != "" {
+		if page, err = net.Listen("tcp", o.http); err != nil {
+			return fmt.Errorf("swim: -http: %w", err)
+		}
+		defer func() { _ = page.Close() }()
+	}
 	a.hook = newHook(o.onEvent, a.log)
 	queries := query.New(swim.DelegateFuncs{Event: a.hook.note})
 	cfg.Delegate = queries.Delegate()
 	if a.node, err = swim.Start(cfg); err != nil {
 		return err
 	}
-	defer func() { _ = a.node.Close() }()
+	defer a.close()
 	a.status = status.New(a.node, queries, details)
 	go a.hook.run(a.node.Done())
 	if o.lan {
 		go a.answerLAN(ctx)
 	}
-	if err := a.serve(control); err != nil {
-		return err
+	if page != nil {
+		a.log.Info("serving the status page", "addr", page.Addr().String())
+		a.serve(page, a.status.Handler())
 	}
+	ctx, stop := context.WithCancel(ctx)
+	defer stop()
+	a.serve(control, a.control(stop))
 	a.log.Info("agent started", "name", a.node.Local().Name, "addr", a.node.Local().Addr, "socket", control.Addr().String())
-	return a.wait(ctx)
+	return a.wait(ctx, hangups)
 }
 
-// serve serves the socket for control, and the one for reading if there is one.
-func (a *agent) serve(control net.Listener) error {
-	serve := func(l net.Listener, h http.Handler) {
-		server := &http.Server{Handler: h, ReadHeaderTimeout: headerTime}
-		if err := server.Serve(l); err != nil && !errors.Is(err, net.ErrClosed) {
+// control returns the handler of the socket. It calls stop after "swim leave",
+// since the node cannot return.
+func (a *agent) control(stop func()) http.Handler {
+	h := a.status.Control()
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		h.ServeHTTP(w, r)
+		if r.URL.Path == "/v1/leave" && a.node.Local().State == swim.Left {
+			stop()
+		}
+	})
+}
+
+// serve serves l in the background.
+func (a *agent) serve(l net.Listener, h http.Handler) {
+	server := &http.Server{Handler: h, ReadHeaderTimeout: headerTime, IdleTimeout: idleTime}
+	a.servers = append(a.servers, server)
+	go func() {
+		if err := server.Serve(l); !errors.Is(err, http.ErrServerClosed) {
 			a.log.Error("serving HTTP failed", "addr", l.Addr().String(), "error", err)
 		}
+	}()
+}
+
+// close closes the node, and waits for the responses under way.
+func (a *agent) close() {
+	_ = a.node.Close()
+	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
+	defer cancel()
+	for _, server := range a.servers {
+		_ = server.Shutdown(ctx)
 	}
-	if a.options.http != "" {
-		l, err := net.Listen("tcp", a.options.http)
-		if err != nil {
-			return fmt.Errorf("swim: -http: %w", err)
-		}
-		a.log.Info("serving the status page", "addr", l.Addr().String())
-		go serve(l, a.status.Handler())
-	}
-	go serve(control, a.status.Control())
-	return nil
 }
 
 // answerLAN lets others on the local network find this node.
@@ -123,10 +153,7 @@ func (a *agent) answerLAN(ctx context.Context) {
 }
 
 // wait runs until a signal, the end of ctx or the node's end.
-func (a *agent) wait(ctx context.Context) error {
-	hangups := make(chan os.Signal, 1)
-	signal.Notify(hangups, syscall.SIGHUP)
-	defer signal.Stop(hangups)
+func (a *agent) wait(ctx context.Context, hangups <-chan os.Signal) error {
 	service := findSystemd()
 	service.send("READY=1\nSTATUS=" + summary(a.node))
 	tick := time.NewTicker(service.interval())
@@ -157,6 +184,8 @@ func (a *agent) reload() {
 	if a.keys != nil {
 		if err := a.keys.Reload(a.options.keyFile); err != nil {
 			a.log.Error("the keys were not changed", "error", err)
+		} else {
+			a.log.Info("reloaded the keys")
 		}
 	}
 	set, err := a.options.reloadTags()
@@ -167,7 +196,7 @@ func (a *agent) reload() {
 		a.log.Error("the tags were not changed", "error", err)
 		return
 	}
-	a.log.Info("reloaded keys and tags")
+	a.log.Info("reloaded the tags")
 }
 
 func summary(n *swim.Node) string {

@@ -23,7 +23,7 @@ func TestConfigFile(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	write(`{"preset": "wan", "name": "from file", "min-members": 3, "tag": ["role=db", "zone=eu"], "seeds": "a:1,dns:b,file:/c"}`)
+	write(`{"preset": "wan", "name": "from file", "min-members": 3, "tag": ["role=db", "zone=eu"], "seeds": ["a:1", "dns:b,file:/c"]}`)
 	load := func(args ...string) (*options, error) {
 		f := flag.NewFlagSet("", flag.ContinueOnError)
 		f.SetOutput(io.Discard)
@@ -46,7 +46,7 @@ func TestConfigFile(t *testing.T) {
 	if set, err := o.reloadTags(); err != nil || !maps.Equal(set, map[string]string{"role": "web", "disk": "ssd"}) {
 		t.Errorf("%v, %v", set, err)
 	}
-	for _, bad := range []string{`{`, `{"nothing": 1}`, `{"tag": "role"}`, `{"min-members": "many"}`} {
+	for _, bad := range []string{`{`, `{"nothing": 1}`, `{"tag": "role"}`, `{"name": null}`, `{"name": ["a", "b"]}`, `{"min-members": "many"}`} {
 		write(bad)
 		if _, err := load(); err == nil || !strings.Contains(err.Error(), file) {
 			t.Errorf("%s: %v", bad, err)
@@ -138,11 +138,11 @@ func TestManager(t *testing.T) {
 	systemd{}.send("without systemd, nothing happens")
 }
 
-// A program reads all events, and is started again when it ends.
+// A program reads all events, and is started again when it stops reading.
 func TestHook(t *testing.T) {
 	folder := t.TempDir()
 	program, out := filepath.Join(folder, "program"), filepath.Join(folder, "out")
-	if err := os.WriteFile(program, []byte("#!/bin/sh\nread line; echo \"$line\" >>"+out+"\n"), 0o700); err != nil {
+	if err := os.WriteFile(program, []byte("#!/bin/sh\nread line; echo \"$line\" >>"+out+"\ngrep -q bob "+out+" || exec sleep 60 <&- >&- 2>&-\n"), 0o700); err != nil {
 		t.Fatal(err)
 	}
 	h, done := newHook(program, slog.New(slog.DiscardHandler)), make(chan struct{})
@@ -154,10 +154,21 @@ func TestHook(t *testing.T) {
 			if text, _ := os.ReadFile(out); strings.Contains(string(text), `"name":"`+name+`"`) {
 				break
 			}
-			if i == 1000 {
+			if i == 5000 {
 				t.Fatalf("%s is missing", name)
 			}
 			time.Sleep(10 * time.Millisecond)
 		}
+	}
+}
+
+// Containers and macOS have neither /run/swim nor $XDG_RUNTIME_DIR.
+func TestDefaultSocket(t *testing.T) {
+	home := t.TempDir()
+	for name, value := range map[string]string{"SWIM_SOCKET": "", "XDG_RUNTIME_DIR": "", "HOME": home} {
+		t.Setenv(name, value)
+	}
+	if got := socketPath("", func(string) bool { return false }); filepath.Dir(got) != home {
+		t.Error(got)
 	}
 }

@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -18,7 +19,10 @@ func doctorCommand(c *call) func(context.Context, []string) error {
 		if err := want(args, 0, 0, "doctor"); err != nil {
 			return err
 		}
-		c.timeout = max(c.timeout, 5**wait) // the agent asks up to three times
+		if *wait <= 0 {
+			return usageError{fmt.Sprintf("-wait %s is not positive", *wait)}
+		}
+		c.allow(6**wait + 10*time.Second) // the agent asks two questions, up to three times
 		var r status.Report
 		if err := c.ask(ctx, "/v1/examine?wait="+wait.String(), nil, &r); err != nil {
 			return err
@@ -31,7 +35,7 @@ func doctorCommand(c *call) func(context.Context, []string) error {
 			c.printf("%s\n", r.Summary)
 			var lines []string
 			for _, f := range r.Findings {
-				lines = append(lines, "  "+f.Kind+"\t"+f.Text, "  \t  "+f.Next)
+				lines = append(lines, "  "+f.Kind+"\t"+oneCell(f.Text), "  \t  "+oneCell(f.Next))
 			}
 			c.printTable(lines)
 		}
@@ -75,6 +79,9 @@ func pingCommand(c *call) func(context.Context, []string) error {
 		if err := want(args, 1, 1, "ping NAME"); err != nil {
 			return err
 		}
+		if *count < 1 {
+			return usageError{"-n is less than 1"}
+		}
 		lost := 0
 		for i := range *count {
 			if i > 0 {
@@ -86,19 +93,23 @@ func pingCommand(c *call) func(context.Context, []string) error {
 			}
 			var response control.Pong
 			switch err := c.ask(ctx, "/v1/ping", control.Ping{Name: args[0]}, &response); {
-			case err != nil && strings.Contains(err.Error(), "ping"): // a lost one
-				lost++
-				c.printf("%v\n", err)
 			case err != nil:
 				return err
 			case c.json:
 				_ = c.print(response)
+			case response.Error != "":
+				c.printf("%s\n", response.Error)
 			default:
 				c.printf("%s answered after %s\n", args[0], milliseconds(response.RTT))
 			}
+			if response.Error != "" {
+				lost++
+			}
 		}
 		if lost > 0 {
-			c.printf("%d of %d pings were lost\n", lost, *count)
+			if !c.json {
+				c.printf("%d of %d pings were lost\n", lost, *count)
+			}
 			return errNo
 		}
 		return nil
@@ -110,27 +121,28 @@ func rttCommand(c *call) func(context.Context, []string) error {
 		if err := want(args, 1, 2, "rtt [FROM] TO"); err != nil {
 			return err
 		}
-		var r status.Report
-		if err := c.ask(ctx, "/v1/cluster", nil, &r); err != nil {
-			return err
-		}
-		from, to := r.By, args[len(args)-1]
-		if len(args) == 2 {
-			from = args[0]
-		}
-		for _, v := range r.Views {
-			for _, p := range v.Peers {
-				if v.Name != from || p.Name != to {
-					continue
-				}
-				if c.json {
-					return c.print(p)
-				}
-				c.printf("%s measured %s to %s; %d of the last %d probes were answered directly\n", from, milliseconds(p.RTT), to, p.Direct, p.Probed)
-				return nil
+		if len(args) == 1 {
+			var self status.View
+			if err := c.ask(ctx, "/v1/info", nil, &self); err != nil {
+				return err
 			}
+			args = []string{self.Name, args[0]}
 		}
-		return fmt.Errorf("swim: %s has not measured the round trip to %s; ping it: swim ping %s", from, to, to)
+		const tries = 3
+		for range tries {
+			var response control.Pong
+			switch err := c.ask(ctx, "/v1/ping", control.Ping{From: args[0], Name: args[1]}, &response); {
+			case err != nil:
+				return err
+			case response.Error != "":
+				continue
+			case c.json:
+				return c.print(response)
+			}
+			c.printf("%s measured %s to %s\n", args[0], milliseconds(response.RTT), args[1])
+			return nil
+		}
+		return fmt.Errorf("swim: %s answered none of %d pings of %s; see swim doctor", args[1], tries, args[0])
 	}
 }
 
@@ -153,7 +165,7 @@ func tagsCommand(c *call) func(context.Context, []string) error {
 			return c.print(now)
 		}
 		for _, key := range slices.Sorted(maps.Keys(now)) {
-			c.printf("%s=%s\n", key, now[key])
+			c.printf("%s=%s\n", oneCell(key), oneCell(now[key]))
 		}
 		return nil
 	}
@@ -180,9 +192,12 @@ func queryCommand(c *call) func(context.Context, []string) error {
 		for key, value := range tagged {
 			request.Tags = append(request.Tags, key, value)
 		}
-		failed := false
+		// The agent names the missing members when the timeout has passed.
+		ctx, cancel := context.WithTimeout(ctx, c.timeout+time.Second)
+		defer cancel()
+		failed, asked := false, false
 		err := stream(ctx, c, "/v1/query", request, func(a *control.Answer) error {
-			failed = failed || a.Error != ""
+			failed, asked = failed || a.Error != "", true
 			switch {
 			case c.json:
 				return c.print(a)
@@ -193,7 +208,13 @@ func queryCommand(c *call) func(context.Context, []string) error {
 			}
 			return nil
 		})
-		if err == nil && failed {
+		switch {
+		case err != nil:
+		case ctx.Err() != nil:
+			err = errors.New("swim: the query was interrupted")
+		case !asked:
+			err = errors.New("swim: no live member has these tags")
+		case failed:
 			err = errNo
 		}
 		return err

@@ -29,6 +29,8 @@ func socketPath(fromFlag string, exists func(path string) bool) string {
 	own := ""
 	if folder := os.Getenv("XDG_RUNTIME_DIR"); folder != "" {
 		own = filepath.Join(folder, "swim.sock")
+	} else if home, err := os.UserHomeDir(); err == nil {
+		own = filepath.Join(home, ".swim.sock")
 	}
 	if own != "" && !exists(systemSocket) {
 		return own
@@ -41,12 +43,20 @@ func fileExists(path string) bool {
 	return err == nil
 }
 
+// dial opens the socket. Tests replace it to run in virtual time.
+var dial = new(net.Dialer).DialContext
+
 // connect returns a client of the agent's socket.
 func (c *call) connect() *http.Client {
 	path := socketPath(c.socket, fileExists)
 	return &http.Client{Transport: &http.Transport{
+		DisableKeepAlives:     true, // each request has its own client
+		ResponseHeaderTimeout: c.timeout,
 		DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
-			conn, err := new(net.Dialer).DialContext(ctx, "unix", path)
+			conn, err := dial(ctx, "unix", path)
+			if errors.Is(err, os.ErrPermission) {
+				return nil, fmt.Errorf("%w; run this as the user of the agent, or as root", err)
+			}
 			if err != nil {
 				return nil, fmt.Errorf("%w: %w; start one with \"swim agent\", or name its socket with -socket", errNoAgent, err)
 			}
@@ -72,13 +82,13 @@ func (c *call) send(ctx context.Context, path string, body any) (io.ReadCloser, 
 	}
 	response, err := c.connect().Do(request)
 	if err != nil {
-		if errors.Is(err, errNoAgent) {
-			err = errors.Unwrap(err) // without the address that is none
+		if errors.Is(err, context.DeadlineExceeded) {
+			return nil, errors.New("swim: the agent did not answer in time; see whether it is stopped, or increase -timeout")
 		}
-		if ctx.Err() != nil {
-			err = fmt.Errorf("swim: the agent did not answer in time: %w", ctx.Err())
+		if err = errors.Unwrap(err); errors.Is(err, errNoAgent) { // without the URL
+			return nil, err
 		}
-		return nil, err
+		return nil, fmt.Errorf("swim: %w", err)
 	}
 	if response.StatusCode != http.StatusOK {
 		defer func() { _ = response.Body.Close() }()
@@ -140,11 +150,14 @@ func (c *call) printf(format string, args ...any) {
 }
 
 func visible(r rune) rune {
-	if r == '\n' || r == '\t' || !unicode.IsControl(r) {
+	if r == '\n' || r == '\t' || !unicode.In(r, unicode.Cc, unicode.Bidi_Control) {
 		return r
 	}
 	return unicode.ReplacementChar
 }
+
+// oneCell returns text of another member that cannot forge a row or a column.
+var oneCell = strings.NewReplacer("\n", " ", "\t", " ").Replace
 
 // printTable prints lines whose cells are separated by tabs.
 func (c *call) printTable(lines []string) {

@@ -80,6 +80,7 @@ func (h *hook) feed(done <-chan struct{}) error {
 		select {
 		case e := <-h.waiting:
 			if lines.Encode(e) != nil {
+				_ = cmd.Process.Kill() // it may have closed its input and still run
 				return <-ended
 			}
 		case err := <-ended:

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"time"
 
 	"github.com/swim-go/swim/internal/control"
 	"github.com/swim-go/swim/ops/status"
@@ -13,7 +14,19 @@ import (
 
 const keysUsage = "keys generate|status|rotate|reload"
 
+const keysDetails = `
+  generate  print a new key
+  status    show the IDs of the keys of all members, the primary first
+  rotate    replace the key at all members; run it again if it stops
+  reload    read the key file again, at this member alone
+
+In a rotation, the new key travels sealed with the old one. After a leak,
+distribute key files and use reload instead. A member that has left needs the
+new key file before it returns.
+`
+
 func keysCommand(c *call) func(context.Context, []string) error {
+	c.details = keysDetails
 	without := c.flags.String("without", "", "rotate although these failed `members`, with commas between, will be locked out")
 	return func(ctx context.Context, args []string) error {
 		if err := want(args, 1, 1, keysUsage); err != nil {
@@ -21,6 +34,9 @@ func keysCommand(c *call) func(context.Context, []string) error {
 		}
 		switch args[0] {
 		case "generate":
+			if c.json {
+				return c.print(map[string]string{"key": security.GenerateKey().Secret()})
+			}
 			c.printf("%s\n", security.GenerateKey().Secret())
 			return nil
 		case "status":
@@ -30,23 +46,34 @@ func keysCommand(c *call) func(context.Context, []string) error {
 			if *without != "" {
 				request.Without = strings.Split(*without, ",")
 			}
-			return stream(ctx, c, "/v1/keys", request, func(p *control.KeyStep) error {
-				if p.Error != "" {
-					return errors.New(p.Error)
-				}
-				if c.json {
-					return c.print(p)
-				}
-				noun := "members"
-				if p.Members == 1 {
-					noun = "member"
-				}
-				c.printf("%-7s %s  %d %s\n", p.Step, p.Key, p.Members, noun)
-				return nil
-			})
+			return c.changeKeys(ctx, request)
 		}
 		return usageError{"usage: swim " + keysUsage}
 	}
+}
+
+// changeKeys prints the steps of a rotation or reload. It fails unless the last
+// one was taken.
+func (c *call) changeKeys(ctx context.Context, request control.Keys) error {
+	c.allow(2 * time.Minute) // the agent limits each step, and names the missing members
+	ctx, cancel := context.WithTimeout(ctx, c.timeout)
+	defer cancel()
+	finished := false
+	err := stream(ctx, c, "/v1/keys", request, func(p *control.KeyStep) error {
+		if p.Error != "" {
+			return errors.New(p.Error)
+		}
+		finished = p.Step == "remove" || p.Step == "reload"
+		if c.json {
+			return c.print(p)
+		}
+		c.printf("%-7s %s  %s\n", p.Step, p.Key, counted(p.Members, "member"))
+		return nil
+	})
+	if err == nil && !finished {
+		return fmt.Errorf("swim: keys %s was interrupted; run it again", request.Do)
+	}
+	return err
 }
 
 // keyStatus prints the keys of all members, the primary first.

@@ -22,6 +22,7 @@ import (
 	"io"
 	"os"
 	"os/signal"
+	"slices"
 	"strings"
 	"text/tabwriter"
 	"time"
@@ -42,9 +43,9 @@ var commands = []command{
 	{"events", "", "show changes as they happen", eventsCommand},
 	{"doctor", "", "ask all members and say what is wrong", doctorCommand},
 	{"join", "ADDRESS...", "join the cluster of another member", joinCommand},
-	{"leave", "", "leave the cluster", leaveCommand},
+	{"leave", "", "leave the cluster and end the agent", leaveCommand},
 	{"ping", "NAME", "ping a member now", pingCommand},
-	{"rtt", "[FROM] TO", "show a round-trip time that a member measured", rttCommand},
+	{"rtt", "[FROM] TO", "measure the round-trip time between two members", rttCommand},
 	{"tags", "", "show or change the tags of this member", tagsCommand},
 	{"query", "NAME [PAYLOAD]", "ask members a question of your program", queryCommand},
 	{"broadcast", "CHANNEL PAYLOAD", "send a broadcast to all members", broadcastCommand},
@@ -77,11 +78,12 @@ type call struct {
 	socket  string
 	json    bool
 	timeout time.Duration
+	details string // more text for the help
 }
 
 func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
-	defer stop()
+	context.AfterFunc(ctx, stop) // a second interrupt ends the process
 	status := run(ctx, os.Args[1:], os.Stdout, os.Stderr)
 	stop()
 	os.Exit(status)
@@ -98,29 +100,45 @@ func run(ctx context.Context, args []string, out, problems io.Writer) int {
 			return runCommand(ctx, &c, args[1:], out, problems)
 		}
 	}
-	_, _ = fmt.Fprintf(problems, "swim: there is no command %q; see swim help\n", args[0])
-	return exitUsage
+	return wrongUse(args, fmt.Sprintf("there is no command %q; see swim help", args[0]), out, problems)
+}
+
+// wrongUse reports a command line that cannot be parsed.
+func wrongUse(args []string, text string, out, problems io.Writer) int {
+	c := &call{out: out, json: slices.Contains(args, "-json") || slices.Contains(args, "--json")}
+	return c.report(usageError{text}, problems)
 }
 
 func runCommand(ctx context.Context, command *command, args []string, out, problems io.Writer) int {
 	c := &call{flags: flag.NewFlagSet("swim "+command.name, flag.ContinueOnError), out: out}
-	c.flags.SetOutput(problems)
-	c.flags.StringVar(&c.socket, "socket", "", "the Unix `socket` of the agent; default: $SWIM_SOCKET, /run/swim/swim.sock or $XDG_RUNTIME_DIR/swim.sock")
+	c.flags.SetOutput(io.Discard)
+	c.flags.StringVar(&c.socket, "socket", "", "the Unix `socket` of the agent; default: $SWIM_SOCKET, /run/swim/swim.sock, $XDG_RUNTIME_DIR/swim.sock or ~/.swim.sock")
 	c.flags.BoolVar(&c.json, "json", false, "print JSON, errors too")
 	c.flags.DurationVar(&c.timeout, "timeout", 15*time.Second, "give up after this `time`")
 	do := command.prepare(c)
-	c.flags.Usage = func() {
-		_, _ = fmt.Fprintf(problems, "usage: swim %s [flags] %s\n\n%s\n\n", command.name, command.args, command.summary)
-		c.flags.PrintDefaults()
+	rest, err := parse(c.flags, args)
+	if err == nil && c.timeout <= 0 {
+		err = fmt.Errorf("-timeout %s is not positive", c.timeout)
 	}
-	args, err := parse(c.flags, args)
 	switch {
 	case errors.Is(err, flag.ErrHelp):
+		_, _ = fmt.Fprintf(problems, "usage: swim %s [flags] %s\n\n%s\n%s\n", command.name, command.args, command.summary, c.details)
+		c.flags.SetOutput(problems)
+		c.flags.PrintDefaults()
 		return 0
 	case err != nil:
-		return exitUsage // the FlagSet has said why
+		return wrongUse(args, fmt.Sprintf("%v; see swim %s -h", err, command.name), out, problems)
 	}
-	return c.report(do(ctx, args), problems)
+	return c.report(do(ctx, rest), problems)
+}
+
+// allow raises the timeout, unless the user has set it.
+func (c *call) allow(timeout time.Duration) {
+	given := false
+	c.flags.Visit(func(f *flag.Flag) { given = given || f.Name == "timeout" })
+	if !given {
+		c.timeout = max(c.timeout, timeout)
+	}
 }
 
 // parse accepts flags after arguments, too.
@@ -150,7 +168,7 @@ func (c *call) report(err error, problems io.Writer) int {
 	case c.json:
 		_ = json.NewEncoder(c.out).Encode(map[string]string{"error": err.Error()})
 	default:
-		_, _ = fmt.Fprintln(problems, err)
+		_, _ = fmt.Fprintln(problems, strings.Map(visible, err.Error()))
 	}
 	switch {
 	case errors.As(err, new(usageError)):

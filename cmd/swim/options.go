@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"log/slog"
 	"os"
+	"os/exec"
 	"strings"
 
 	"github.com/swim-go/swim"
@@ -91,17 +92,35 @@ func (o *options) read(set func(name, value string) error) error {
 		return usageError{fmt.Sprintf("-config %s is not valid JSON: %v", o.file, err)}
 	}
 	for name, value := range flags {
-		values, isList := value.([]any)
-		if !isList {
-			values = []any{value}
-		}
+		values, err := flagValues(name, value)
 		for _, value := range values {
-			if err := set(name, fmt.Sprint(value)); err != nil {
-				return usageError{fmt.Sprintf("-config %s: %s: %v", o.file, name, err)}
-			}
+			err = cmp.Or(err, set(name, value))
+		}
+		if err != nil {
+			return usageError{fmt.Sprintf("-config %s: %s: %v", o.file, name, err)}
 		}
 	}
 	return nil
+}
+
+// flagValues returns a JSON value as the values of a flag.
+func flagValues(name string, value any) (texts []string, err error) {
+	values, isList := value.([]any)
+	if !isList || name != "tag" && name != "seeds" {
+		values = []any{value}
+	}
+	for _, value := range values {
+		switch value.(type) {
+		case string, float64, bool:
+			texts = append(texts, fmt.Sprint(value))
+		default:
+			return nil, fmt.Errorf("%v is not a string or a number", value)
+		}
+	}
+	if name == "seeds" {
+		texts = []string{strings.Join(texts, ",")}
+	}
+	return texts, nil
 }
 
 // reloadTags returns the tags in the file as it is now, and those on the
@@ -145,6 +164,9 @@ func (o *options) config(log *slog.Logger) (swim.Config, error) {
 	}
 	if o.log != "text" && o.log != "json" {
 		return cfg, usageError{fmt.Sprintf("-log %s is not one of text, json", o.log)}
+	}
+	if _, err := exec.LookPath(o.onEvent); o.onEvent != "" && err != nil {
+		return cfg, usageError{fmt.Sprintf("-on-event: %v; name a program, without arguments", err)}
 	}
 	for seed := range strings.SplitSeq(o.seeds, ",") {
 		kind, place, ok := strings.Cut(strings.TrimSpace(seed), ":")

@@ -3,6 +3,7 @@ package main
 import (
 	"bytes"
 	"context"
+	"encoding"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -67,21 +68,24 @@ func (c *call) printStatus(v *status.View, r *status.Report) {
 	}
 	c.printf("cluster  %s\n", r.Summary)
 	if n := len(r.Findings); n > 0 {
-		c.printf("         %d findings: see swim doctor\n", n)
+		c.printf("         %s: see swim doctor\n", counted(n, "finding"))
 	}
 }
 
 func membersCommand(c *call) func(context.Context, []string) error {
 	var filter memberFilter
-	c.flags.StringVar(&filter.states, "state", "", "only members in these `states`, such as alive,suspect")
+	c.flags.Func("state", "only members in these `states`, such as alive,suspect", appendTo(&filter.states))
 	filter.tags = make(pairs)
 	c.flags.Var(filter.tags, "tag", "only members with this tag, as `key=value`")
 	c.flags.StringVar(&filter.name, "name", "", "only members whose name matches this `pattern`, such as 'web-*'")
-	format := c.flags.String("format", "", "print each member with this Go `template`, such as '{{.Name}} {{.Addr}}'")
+	format := c.flags.String("format", "", "print each member with this Go `template`, such as '{{.Name}} {{.Addr}} {{.Tags.role}}'")
 	watch := c.flags.Bool("watch", false, "print the list again after each change")
 	return func(ctx context.Context, args []string) error {
 		if err := want(args, 0, 0, "members"); err != nil {
 			return err
+		}
+		if _, err := path.Match(filter.name, ""); err != nil {
+			return usageError{fmt.Sprintf("-name %s: %v", filter.name, err)}
 		}
 		show := func() error {
 			var members []swim.Peer
@@ -89,22 +93,48 @@ func membersCommand(c *call) func(context.Context, []string) error {
 				return err
 			}
 			members = slices.DeleteFunc(members, func(m swim.Peer) bool { return !filter.matches(&m) })
+			if *watch && !c.json {
+				_, _ = io.WriteString(c.out, "\x1b[H\x1b[2J") // clears the screen
+			}
 			return c.printMembers(members, *format)
 		}
-		if !*watch {
-			return show()
+		shown := time.Now()
+		if err := show(); err != nil || !*watch {
+			return err
 		}
-		const clearScreen = "\x1b[H\x1b[2J"
-		return stream(ctx, c, "/v1/events", nil, func(*control.Change) error {
-			_, _ = io.WriteString(c.out, clearScreen)
+		// One list shows all changes that came before it was requested.
+		since := time.Since(shown) + c.timeout
+		return stream(ctx, c, "/v1/events?since="+since.String(), nil, func(e *control.Change) error {
+			if e.At.Before(shown) {
+				return nil
+			}
+			shown = time.Now()
 			return show()
 		})
 	}
 }
 
+// appendTo returns the parser of a flag with commas between its values.
+func appendTo[T any, P interface {
+	*T
+	encoding.TextUnmarshaler
+}](values *[]T) func(string) error {
+	return func(text string) error {
+		for word := range strings.SplitSeq(text, ",") {
+			var value T
+			if err := P(&value).UnmarshalText([]byte(word)); err != nil {
+				return err
+			}
+			*values = append(*values, value)
+		}
+		return nil
+	}
+}
+
 type memberFilter struct {
-	states, name string
-	tags         pairs
+	states []swim.State
+	name   string
+	tags   pairs
 }
 
 func (f *memberFilter) matches(m *swim.Peer) bool {
@@ -118,19 +148,27 @@ func (f *memberFilter) matches(m *swim.Peer) bool {
 			return false
 		}
 	}
-	return f.states == "" || slices.Contains(strings.Split(f.states, ","), m.State.String())
+	return len(f.states) == 0 || slices.Contains(f.states, m.State)
 }
 
 func (c *call) printMembers(members []swim.Peer, format string) error {
 	switch {
 	case format != "":
-		t, err := template.New("format").Parse(format + "\n")
+		t, err := template.New("format").Option("missingkey=zero").Parse(format + "\n")
 		if err != nil {
 			return usageError{"-format: " + err.Error()}
 		}
 		var text strings.Builder
 		for i := range members {
-			if err := t.Execute(&text, &members[i]); err != nil {
+			m := struct {
+				swim.Peer
+				Tags map[string]string
+			}{members[i], tags.Decode(members[i].Meta)}
+			m.Meta = oneCell(m.Meta)
+			for key, value := range m.Tags {
+				m.Tags[key] = oneCell(value)
+			}
+			if err := t.Execute(&text, &m); err != nil {
 				return usageError{"-format: " + err.Error()}
 			}
 		}
@@ -143,27 +181,36 @@ func (c *call) printMembers(members []swim.Peer, format string) error {
 	for i := range members {
 		m := &members[i]
 		state, rtt := m.State.String(), "-"
-		if m.RTT > 0 {
+		if m.RTT > 0 && !m.Degraded { // otherwise it is from before the link broke
 			rtt = milliseconds(m.RTT)
 		}
 		if m.Degraded {
 			state += ", bad link"
 		}
-		lines = append(lines, strings.Join([]string{m.Name, state, age(time.Since(m.Since)), m.Addr, rtt, m.Meta}, "\t"))
+		lines = append(lines, strings.Join([]string{m.Name, state, age(time.Since(m.Since)), m.Addr, rtt, oneCell(m.Meta)}, "\t"))
 	}
 	c.printTable(lines)
 	return nil
 }
 
 func eventsCommand(c *call) func(context.Context, []string) error {
-	kinds := c.flags.String("kind", "", "only events of these `kinds`, such as joined,failed")
+	var kinds []swim.EventKind
+	c.flags.Func("kind", "only events of these `kinds`, such as joined,failed", appendTo(&kinds))
+	since := c.flags.Duration("since", 0, "begin with the events of this past `time`, at most 1024, instead of the live members")
 	return func(ctx context.Context, args []string) error {
 		if err := want(args, 0, 0, "events"); err != nil {
 			return err
 		}
-		return stream(ctx, c, "/v1/events", nil, func(e *control.Change) error {
+		target := "/v1/events"
+		switch {
+		case *since < 0:
+			return usageError{fmt.Sprintf("-since %s is negative", *since)}
+		case *since > 0:
+			target += "?since=" + since.String()
+		}
+		return stream(ctx, c, target, nil, func(e *control.Change) error {
 			switch {
-			case *kinds != "" && !slices.Contains(strings.Split(*kinds, ","), e.Kind.String()):
+			case len(kinds) > 0 && !slices.Contains(kinds, e.Kind):
 			case c.json:
 				return c.print(e)
 			default:
@@ -176,6 +223,13 @@ func eventsCommand(c *call) func(context.Context, []string) error {
 			return nil
 		})
 	}
+}
+
+func counted(n int, noun string) string {
+	if n == 1 {
+		return "1 " + noun
+	}
+	return fmt.Sprintf("%d %ss", n, noun)
 }
 
 // age returns a duration for people.

@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"fmt"
+	"math"
 	"slices"
 	"time"
 
@@ -36,7 +37,7 @@ func simCommand(c *call) func(context.Context, []string) error {
 			return usageError{fmt.Sprintf("-n %d is not between 2 and %d", *n, simMembers)}
 		case *kill < 1 || *kill >= *n:
 			return usageError{fmt.Sprintf("-kill %d is not between 1 and %d", *kill, *n-1)}
-		case *loss < 0 || *loss >= 1:
+		case math.IsNaN(*loss) || *loss < 0 || *loss >= 1:
 			return usageError{fmt.Sprintf("-loss %g is not a share from 0 to 1", *loss)}
 		case *preset != "lan" && *preset != "wan":
 			return usageError{fmt.Sprintf("-preset %s is not one of lan, wan", *preset)}
@@ -130,8 +131,12 @@ func (c *call) printResults(results []simResult, title string) error {
 		wrong += r.Wrong
 	}
 	c.printf("%s\n", title)
-	c.printf("a host goes down: declared failed after %.1f s, known to all after %.1f s\n",
-		middle(func(r simResult) float64 { return r.Declared.Seconds() }), middle(func(r simResult) float64 { return r.Known.Seconds() }))
+	if known := middle(func(r simResult) float64 { return r.Known.Seconds() }); known < simTime.Seconds() {
+		c.printf("a host goes down: declared failed after %.1f s, known to all after %.1f s\n",
+			middle(func(r simResult) float64 { return r.Declared.Seconds() }), known)
+	} else {
+		c.printf("a host goes down: not reported by all members within %.0f s\n", known)
+	}
 	c.printf("healthy members declared failed: %d; each member sends %.0f B/s\n", wrong, middle(func(r simResult) float64 { return r.BytesPerSecond }))
 	return nil
 }

@@ -6,6 +6,7 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"sync"
 	"syscall"
 )
 
@@ -16,6 +17,8 @@ func listenSocket(path string) (net.Listener, error) {
 	if conn, err := net.Dial("unix", path); err == nil {
 		_ = conn.Close()
 		return nil, fmt.Errorf("swim: another agent answers at %s; stop it, or choose another socket with -socket", path)
+	} else if errors.Is(err, os.ErrPermission) || errors.Is(err, syscall.EAGAIN) {
+		return nil, fmt.Errorf("swim: another agent may run here: %w; choose another socket with -socket", err)
 	}
 	if info, err := os.Lstat(path); err == nil {
 		if info.Mode()&os.ModeSocket == 0 {
@@ -41,18 +44,19 @@ func listenSocket(path string) (net.Listener, error) {
 	if err != nil {
 		return nil, fmt.Errorf("swim: no socket: %w; choose another place with -socket", err)
 	}
-	return &socket{l, path}, nil
+	return &socket{Listener: l, path: path}, nil
 }
 
 // socket removes its file when it is closed.
 type socket struct {
 	net.Listener
-	path string
+	path    string
+	removed sync.Once // later, the file may be that of the next agent
 }
 
 func (s *socket) Addr() net.Addr { return &net.UnixAddr{Name: s.path, Net: "unix"} }
 
 func (s *socket) Close() error {
-	_ = os.Remove(s.path)
+	s.removed.Do(func() { _ = os.Remove(s.path) })
 	return s.Listener.Close()
 }

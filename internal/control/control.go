@@ -23,11 +23,14 @@ type Join struct {
 // Ping pings a member once. The response is a Pong.
 type Ping struct {
 	Name string `json:"name"`
+	// From is the member that pings, if not the agent.
+	From string `json:"from,omitempty"`
 }
 
-// Pong has the round-trip time of a ping.
+// Pong has the round-trip time of a ping, or an Error if it was lost.
 type Pong struct {
-	RTT time.Duration `json:"rtt"`
+	RTT   time.Duration `json:"rtt,omitempty"`
+	Error string        `json:"error,omitempty"`
 }
 
 // Tags changes the tags of the agent. An empty value deletes one.

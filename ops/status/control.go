@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"sync"
 	"time"
 
 	"github.com/swim-go/swim/internal/control"
@@ -17,7 +18,9 @@ import (
 // something. There is no password: serve it on a Unix socket that only
 // operators can open, and never on a network. The command swim is its client.
 func (s *Status) Control() http.Handler {
-	mux := s.routes()
+	mux := s.routes(func(ctx context.Context) (*Report, error) {
+		return s.ask(ctx, viewRequest{}, askTime) // a command sees the effect of the previous one
+	})
 	mux.HandleFunc("GET /v1/examine", s.serveExamine)
 	handle(mux, "POST /v1/join", func(ctx context.Context, r *control.Join) (any, error) {
 		return struct{}{}, s.node.Join(ctx, r.Seeds...)
@@ -26,11 +29,16 @@ func (s *Status) Control() http.Handler {
 		return struct{}{}, s.node.Leave(ctx)
 	})
 	handle(mux, "POST /v1/ping", func(ctx context.Context, r *control.Ping) (any, error) {
-		took, err := s.node.Ping(ctx, r.Name)
-		return control.Pong{RTT: took}, err
+		return s.pingFrom(ctx, r.From, r.Name)
 	})
+	var tagging sync.Mutex
 	handle(mux, "POST /v1/tags", func(_ context.Context, r *control.Tags) (any, error) {
+		tagging.Lock()
+		defer tagging.Unlock()
 		meta := s.node.Local().Meta
+		if len(r.Set) == 0 {
+			return tags.Decode(meta), nil
+		}
 		for key, value := range r.Set {
 			meta = tags.Set(meta, key, value)
 		}

@@ -17,13 +17,13 @@ import (
 const aliveTime = time.Second
 
 // Handler responds to the read-only requests in the package comment.
-func (s *Status) Handler() http.Handler { return s.routes() }
+func (s *Status) Handler() http.Handler { return s.routes(s.Report) }
 
-func (s *Status) routes() *http.ServeMux {
+func (s *Status) routes(ask func(context.Context) (*Report, error)) *http.ServeMux {
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /{$}", s.servePage)
 	mux.HandleFunc("GET /v1/cluster", func(w http.ResponseWriter, r *http.Request) {
-		report, err := s.Report(r.Context())
+		report, err := ask(r.Context())
 		respond(w, report, err)
 	})
 	mux.HandleFunc("GET /v1/info", func(w http.ResponseWriter, r *http.Request) {
@@ -68,12 +68,44 @@ func statusOf(err error) int {
 // serveEvents writes one event on each line: first an EventJoined for each
 // member that takes part.
 func (s *Status) serveEvents(w http.ResponseWriter, r *http.Request) {
+	if r.URL.Query().Has("since") {
+		s.serveHistory(w, r)
+		return
+	}
 	ctx, cancel := context.WithCancel(r.Context())
 	defer cancel()
 	out := newLines(w)
 	for e := range s.node.Events(ctx) {
 		e.Member.Meta = s.visible(e.Member.Meta)
 		if !out.write(control.Change{At: time.Now(), Event: e}) {
+			return
+		}
+	}
+}
+
+// serveHistory writes the recorded events of a past duration, and then new ones.
+func (s *Status) serveHistory(w http.ResponseWriter, r *http.Request) {
+	text := r.URL.Query().Get("since")
+	since, err := time.ParseDuration(text)
+	if err != nil || since < 0 {
+		respond(w, nil, invalid("since=%q is not a duration, such as 5m", text))
+		return
+	}
+	start, out := time.Now().Add(-since), newLines(w)
+	for seen := uint64(0); ; {
+		changes, total, more := s.history.after(seen)
+		for _, c := range changes {
+			c.Member.Meta = s.visible(c.Member.Meta)
+			if !c.At.Before(start) && !out.write(c) {
+				return
+			}
+		}
+		select {
+		case <-more:
+			seen = total
+		case <-r.Context().Done():
+			return
+		case <-s.node.Done():
 			return
 		}
 	}

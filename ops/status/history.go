@@ -12,7 +12,7 @@ import (
 
 const (
 	// maxChanges is the number of events that are kept.
-	maxChanges = 100
+	maxChanges = 1024
 	// sampleInterval is the time between two samples of the counters, and
 	// maxSamples is their number: those of the last minute.
 	sampleInterval = 10 * time.Second
@@ -24,6 +24,8 @@ const (
 type history struct {
 	mu       sync.Mutex
 	changes  []control.Change // the latest last
+	total    uint64           // the number of changes since the start
+	more     chan struct{}    // closed at the next change, or nil
 	samples  []sample         // the latest last
 	conflict string           // the address of the last other process with this name
 }
@@ -42,6 +44,11 @@ func (h *history) note(e *swim.Event) {
 		h.changes = slices.Delete(h.changes, 0, 1)
 	}
 	h.changes = append(h.changes, c)
+	h.total++
+	if h.more != nil {
+		close(h.more)
+		h.more = nil
+	}
 	if e.Kind == swim.EventConflict {
 		h.conflict = e.Member.Addr
 	}
@@ -54,6 +61,18 @@ func (h *history) sample(s swim.Stats) {
 		h.samples = slices.Delete(h.samples, 0, 1)
 	}
 	h.samples = append(h.samples, sample{time.Now(), s.Stalled, s.Protocol.NameConflicts})
+}
+
+// after returns the kept changes that follow the first seen ones, the number of
+// all changes, and a channel that is closed at the next one.
+func (h *history) after(seen uint64) (changes []control.Change, total uint64, more <-chan struct{}) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if h.more == nil {
+		h.more = make(chan struct{})
+	}
+	n := int(min(h.total-seen, uint64(len(h.changes))))
+	return slices.Clone(h.changes[len(h.changes)-n:]), h.total, h.more
 }
 
 // latest returns the events, the latest first.

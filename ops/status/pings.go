@@ -2,16 +2,22 @@ package status
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
+	"fmt"
 	"slices"
 	"strings"
 	"sync"
 	"time"
 
 	"github.com/swim-go/swim"
+	"github.com/swim-go/swim/internal/control"
+	"github.com/swim-go/swim/query"
 )
 
 const (
+	// pingQuestion has the name of a member to ping as its payload.
+	pingQuestion = "swim/status/ping"
 	// maxPinged is the maximum number of members that one member pings for
 	// a question.
 	maxPinged = 256
@@ -127,4 +133,32 @@ func (s *Status) ping(ctx context.Context, name string, timeout time.Duration) (
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	return s.node.Ping(ctx, name)
+}
+
+// pingFrom lets one member ping another. An empty from is this node.
+func (s *Status) pingFrom(ctx context.Context, from, to string) (pong control.Pong, err error) {
+	if from == "" || from == s.node.Local().Name {
+		if pong.RTT, err = s.node.Ping(ctx, to); errors.Is(err, swim.ErrUnconfirmed) {
+			return control.Pong{Error: err.Error()}, nil
+		}
+		return pong, err
+	}
+	if s.queries == nil {
+		return pong, errNoQueries
+	}
+	for answer := range s.queries.Ask(ctx, pingQuestion, []byte(to), query.To(from), query.Relays(2)) {
+		if answer.Err != nil {
+			return pong, fmt.Errorf("swim: %s: %w", from, answer.Err)
+		}
+		err = json.Unmarshal(answer.Payload, &pong)
+	}
+	return pong, err
+}
+
+func (s *Status) answerPing(ctx context.Context, _ swim.Member, to []byte) ([]byte, error) {
+	pong, err := s.pingFrom(ctx, "", string(to))
+	if err != nil {
+		return nil, err
+	}
+	return json.Marshal(pong)
 }

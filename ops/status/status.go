@@ -14,7 +14,7 @@
 //	GET /v1/cluster  the same as JSON: a [Report]
 //	GET /v1/info     the view of this node: a [View]
 //	GET /v1/members  all members that this node knows
-//	GET /v1/events   one JSON event on each line, as they happen
+//	GET /v1/events   one JSON event on each line, as they happen; ?since=5m begins in the past
 //	GET /livez       200 while the node works
 //	GET /readyz      200 since the node was ready for the first time, until it leaves
 //	GET /metrics     the metrics of package ops/metrics
@@ -70,6 +70,7 @@ func New(node *swim.Node, queries *query.Queries, options Options) *Status {
 	s.history.sample(swim.Stats{Stalled: node.Stats().Stalled}) // a conflict may precede New
 	if queries != nil {
 		queries.Handle(viewQuestion, s.answerView)
+		queries.Handle(pingQuestion, s.answerPing)
 		queries.Handle(retestQuestion, s.answerRetest)
 		queries.Handle(longQuestion, answerLong)
 		if options.Keys != nil {

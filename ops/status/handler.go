@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"net/http"
+	"strings"
 	"time"
 
 	"github.com/swim-go/swim"
@@ -143,7 +144,7 @@ func (s *Status) serveReady(w http.ResponseWriter, r *http.Request) {
 	}
 	gone := s.node.Local().State == swim.Left || s.node.Err() != nil
 	if err != nil && (now || gone || !s.ready.Load()) {
-		unavailable(w, err.Error())
+		unavailable(w, strings.TrimSuffix(err.Error(), ": "+context.Canceled.Error()))
 		return
 	}
 	_, _ = w.Write([]byte("ready\n"))

@@ -128,7 +128,7 @@ func (m *matrix) Half() int        { return m.Cell / 2 }
 // Short returns a name that fits beside the cells.
 func (m *matrix) Short(name string) string {
 	if letters := []rune(name); len(letters) > 20 {
-		return string(letters[:19]) + "…"
+		return string(letters[:9]) + "…" + string(letters[len(letters)-10:])
 	}
 	return name
 }

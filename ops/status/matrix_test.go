@@ -36,3 +36,11 @@ func TestMatrixOfZones(t *testing.T) {
 		t.Errorf("the cells are %q, want %q", text, want)
 	}
 }
+
+// The names of pods differ at their ends.
+func TestShortNamesDiffer(t *testing.T) {
+	var m matrix
+	if a := m.Short("checkout-service-7d9c5b-x1"); a == m.Short("checkout-service-7d9c5b-x2") {
+		t.Error(a)
+	}
+}

@@ -142,6 +142,9 @@ func (e *examination) reason(m *swim.Peer) string {
 
 // findSilent reports members that take part and do not answer questions.
 func findSilent(e *examination) {
+	if slices.ContainsFunc(e.Views, func(v *View) bool { return v.Name == e.By && v.Delayed }) {
+		return // members do not answer one that they have declared failed
+	}
 	var silent, running []string
 	for _, name := range e.Silent {
 		switch {

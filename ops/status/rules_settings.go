@@ -96,7 +96,7 @@ func findSettings(e *examination) {
 
 func findVersions(e *examination) {
 	if names, common := e.minority(func(v *View) string { return v.Version }); len(names) > 0 {
-		e.note("VERSION", fmt.Sprintf("%s run another version of the program; most run %q", list(names), common),
+		e.note("VERSION", fmt.Sprintf("%s and the others run different versions of the program; most run %q", list(names), common),
 			"finish the upgrade", names...)
 	}
 }

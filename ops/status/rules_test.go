@@ -159,6 +159,9 @@ func TestOneCauseIsOneFinding(t *testing.T) {
 	wantFindings(t, "a scanner", func(r *Report) {
 		r.Views[0].Refusals = []swim.Refusal{{From: "10.0.0.9:1", Reason: "OtherVersion"}}
 	}, "*VERSION ")
+	wantFindings(t, "ignored by the others", func(r *Report) {
+		r.Views[0].Delayed, r.Silent = true, []string{"bob"}
+	}, "DELAYED ada")
 	wantFindings(t, "IPv6", func(r *Report) {
 		r.Views[0].Refusals = []swim.Refusal{{From: "[fd00::1]:7946", Reason: "UnknownKey"}, {From: "[fd00::1]", Reason: "UnknownKey"}}
 	}, "KEY ada refuses [fd00::1]:7946")

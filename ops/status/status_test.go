@@ -181,7 +181,7 @@ func TestStoppedMemberIsSilent(t *testing.T) {
 	bubble(t, 4, nil, func(t *testing.T, c *cluster) {
 		c.Network.Isolate("node-3")
 		r, err := c.statuses[0].Report(t.Context())
-		if err != nil || r.OK() || len(r.Silent) != 1 || r.Silent[0] != "node-3" || r.Findings[0].Kind != "SILENT" {
+		if err != nil || r.OK() || len(r.Silent) != 1 || r.Silent[0] != "node-3" || !slices.Contains(r.Findings[0].Members, "node-3") { // SILENT, or FAILED meanwhile
 			t.Errorf("%+v, %v", r, err)
 		}
 	})

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"net/http"
+	"strings"
 	"time"
 
 	"github.com/swim-go/swim"
@@ -17,13 +18,13 @@ import (
 const aliveTime = time.Second
 
 // Handler responds to the read-only requests in the package comment.
-func (s *Status) Handler() http.Handler { return s.routes() }
+func (s *Status) Handler() http.Handler { return s.routes(s.Report) }
 
-func (s *Status) routes() *http.ServeMux {
+func (s *Status) routes(ask func(context.Context) (*Report, error)) *http.ServeMux {
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /{$}", s.servePage)
 	mux.HandleFunc("GET /v1/cluster", func(w http.ResponseWriter, r *http.Request) {
-		report, err := s.Report(r.Context())
+		report, err := ask(r.Context())
 		respond(w, report, err)
 	})
 	mux.HandleFunc("GET /v1/info", func(w http.ResponseWriter, r *http.Request) {
@@ -68,12 +69,44 @@ func statusOf(err error) int {
 // serveEvents writes one event on each line: first an EventJoined for each
 // member that takes part.
 func (s *Status) serveEvents(w http.ResponseWriter, r *http.Request) {
+	if r.URL.Query().Has("since") {
+		s.serveHistory(w, r)
+		return
+	}
 	ctx, cancel := context.WithCancel(r.Context())
 	defer cancel()
 	out := newLines(w)
 	for e := range s.node.Events(ctx) {
 		e.Member.Meta = s.visible(e.Member.Meta)
 		if !out.write(control.Change{At: time.Now(), Event: e}) {
+			return
+		}
+	}
+}
+
+// serveHistory writes the recorded events of a past duration, and then new ones.
+func (s *Status) serveHistory(w http.ResponseWriter, r *http.Request) {
+	text := r.URL.Query().Get("since")
+	since, err := time.ParseDuration(text)
+	if err != nil || since < 0 {
+		respond(w, nil, invalid("since=%q is not a duration, such as 5m", text))
+		return
+	}
+	start, out := time.Now().Add(-since), newLines(w)
+	for seen := uint64(0); ; {
+		changes, total, more := s.history.after(seen)
+		for _, c := range changes {
+			c.Member.Meta = s.visible(c.Member.Meta)
+			if !c.At.Before(start) && !out.write(c) {
+				return
+			}
+		}
+		select {
+		case <-more:
+			seen = total
+		case <-r.Context().Done():
+			return
+		case <-s.node.Done():
 			return
 		}
 	}
@@ -88,9 +121,11 @@ func (s *Status) serveAlive(w http.ResponseWriter, _ *http.Request) {
 		close(worked)
 	}()
 	select {
-	case <-s.node.Done():
-		unavailable(w, "the node has stopped: "+s.node.Err().Error())
-	case <-worked:
+	case <-worked: // also if the node has stopped
+		if err := s.node.Err(); err != nil {
+			unavailable(w, "the node has stopped: "+err.Error())
+			return
+		}
 		_, _ = w.Write([]byte("alive\n"))
 	case <-time.After(aliveTime):
 		unavailable(w, "the node did not react within "+aliveTime.String())
@@ -102,19 +137,24 @@ func (s *Status) serveAlive(w http.ResponseWriter, _ *http.Request) {
 // would take all replicas of a service out of service at once. With the
 // parameter "now" it does follow.
 func (s *Status) serveReady(w http.ResponseWriter, r *http.Request) {
-	ended, cancel := context.WithCancel(context.Background())
-	cancel() // Ready answers at once
 	_, now := r.URL.Query()["now"]
-	err := s.node.Ready(ended)
+	err := s.readyNow()
 	if err == nil {
 		s.ready.Store(true)
 	}
 	gone := s.node.Local().State == swim.Left || s.node.Err() != nil
 	if err != nil && (now || gone || !s.ready.Load()) {
-		unavailable(w, err.Error())
+		unavailable(w, strings.TrimSuffix(err.Error(), ": "+context.Canceled.Error()))
 		return
 	}
 	_, _ = w.Write([]byte("ready\n"))
+}
+
+// readyNow returns the result of Ready without waiting.
+func (s *Status) readyNow() error {
+	ended, cancel := context.WithCancel(context.Background())
+	cancel()
+	return s.node.Ready(ended)
 }
 
 func unavailable(w http.ResponseWriter, reason string) {

@@ -1,6 +1,7 @@
 package status
 
 import (
+	"cmp"
 	"slices"
 	"sync"
 	"time"
@@ -11,14 +12,11 @@ import (
 
 const (
 	// maxChanges is the number of events that are kept.
-	maxChanges = 100
+	maxChanges = 1024
 	// sampleInterval is the time between two samples of the counters, and
 	// maxSamples is their number: those of the last minute.
 	sampleInterval = 10 * time.Second
 	maxSamples     = 7
-	// conflictTime is the time for which a name conflict is reported after
-	// the last encounter.
-	conflictTime = time.Minute
 )
 
 // history is the recent past of a node. Most problems show in changes,
@@ -26,13 +24,16 @@ const (
 type history struct {
 	mu       sync.Mutex
 	changes  []control.Change // the latest last
+	total    uint64           // the number of changes since the start
+	more     chan struct{}    // closed at the next change, or nil
 	samples  []sample         // the latest last
-	conflict control.Change
+	conflict string           // the address of the last other process with this name
 }
 
 type sample struct {
-	at      time.Time
-	stalled time.Duration
+	at        time.Time
+	stalled   time.Duration
+	conflicts uint64
 }
 
 func (h *history) note(e *swim.Event) {
@@ -43,8 +44,13 @@ func (h *history) note(e *swim.Event) {
 		h.changes = slices.Delete(h.changes, 0, 1)
 	}
 	h.changes = append(h.changes, c)
+	h.total++
+	if h.more != nil {
+		close(h.more)
+		h.more = nil
+	}
 	if e.Kind == swim.EventConflict {
-		h.conflict = c
+		h.conflict = e.Member.Addr
 	}
 }
 
@@ -54,7 +60,19 @@ func (h *history) sample(s swim.Stats) {
 	if len(h.samples) == maxSamples {
 		h.samples = slices.Delete(h.samples, 0, 1)
 	}
-	h.samples = append(h.samples, sample{time.Now(), s.Stalled})
+	h.samples = append(h.samples, sample{time.Now(), s.Stalled, s.Protocol.NameConflicts})
+}
+
+// after returns the kept changes that follow the first seen ones, the number of
+// all changes, and a channel that is closed at the next one.
+func (h *history) after(seen uint64) (changes []control.Change, total uint64, more <-chan struct{}) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if h.more == nil {
+		h.more = make(chan struct{})
+	}
+	n := int(min(h.total-seen, uint64(len(h.changes))))
+	return slices.Clone(h.changes[len(h.changes)-n:]), h.total, h.more
 }
 
 // latest returns the events, the latest first.
@@ -78,12 +96,13 @@ func (h *history) stalled(now swim.Stats) float64 {
 }
 
 // conflicting returns the address of another process with the name of this
-// node.
-func (h *history) conflicting() string {
+// node, if there was one in the last minute. Its event comes only once, and
+// perhaps before New.
+func (h *history) conflicting(now swim.Stats) string {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if h.conflict.At.IsZero() || time.Since(h.conflict.At) > conflictTime {
+	if now.Protocol.NameConflicts == h.samples[0].conflicts {
 		return ""
 	}
-	return h.conflict.Member.Addr
+	return cmp.Or(h.conflict, "an address that its log has")
 }

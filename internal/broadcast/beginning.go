@@ -53,12 +53,15 @@ func (m *Machine) noteMeeting(name string) {
 // broadcast meanwhile, and may have forgotten it.
 func (m *Machine) knownFor(o *origin) time.Duration {
 	c, _ := m.recent(o.name)
-	known := m.now - c.met + m.paused - c.paused
-	if c.met == 0 || known >= m.intervals(keepFor) {
+	known := m.sinceMeeting(&c)
+	successor := c.restarted && c.before.Epoch == o.epoch && m.isOwed(o.life) // c.met is that of the next process
+	if c.met == 0 || successor || known >= m.intervals(keepFor) {
 		return 0
 	}
 	return known
 }
+
+func (m *Machine) sinceMeeting(c *change) time.Duration { return m.now - c.met + m.paused - c.paused }
 
 // beginning returns the first broadcast of an origin for a member that has known
 // the origin for some time, or 0 for long. It is exact for the broadcasts of this
@@ -172,10 +175,11 @@ func (m *Machine) startLate(o *origin) {
 		return
 	}
 	to, it := o.end, o.firstHeld()
+	e, ended := m.endingOf(o.life)
 	switch {
 	case it != nil:
 		to = it.b.Seq
-	case live || c.met > 0: // all are probably older than this node
+	case live || !e.owed && (ended || c.met > 0): // all are probably older than this node
 		o.end = 0
 		return
 	}

@@ -67,7 +67,7 @@ func (m *Machine) compareAny() {
 
 // recent and everything select the origins for a list.
 func recent(o *origin) bool     { return len(o.items) > 0 }
-func everything(o *origin) bool { return o.next > 1 }
+func everything(o *origin) bool { return o.next > 1 && (o.counts || !o.replaced) }
 
 // sendList sends a list of origins. Those with a missing broadcast come first,
 // unless the origin itself may still say where to begin. If not all fit, the others
@@ -226,7 +226,7 @@ func (m *Machine) hearList(sender *wire.Member, msg *wire.Message) {
 		case !ok:
 			m.stats.Invalid++
 			continue
-		case !known:
+		case !known && !m.isOwed(life{b.Origin, b.Epoch}):
 			continue
 		case speaker.Name == local.Name && b.Epoch == local.Epoch && (m.self == nil || theirs.end() > m.self.next):
 			m.out.forged = m.out.forged || theirs.end() > 1

@@ -79,6 +79,8 @@ type Machine struct {
 	origins []*origin
 	byLife  map[life]*origin
 	changes changes
+	endings map[string]ending        // by name, until the member is forgotten
+	absent  map[string]time.Duration // since when members are suspect or failed
 	// firstMet is the time at which this node had the first other member.
 	firstMet time.Duration
 	mark     uint32 // sum of the marks of the origins
@@ -113,6 +115,7 @@ const noDeadline = time.Duration(1<<63 - 1)
 func New(cfg Config, now time.Duration) *Machine {
 	m := &Machine{
 		cfg: cfg, now: now, seq: uint32(cfg.Members.Local().Epoch),
+		endings: make(map[string]ending), absent: make(map[string]time.Duration),
 		nextPush: noDeadline, nextSweep: noDeadline, lastPush: now - cfg.Interval, lastStream: now - cfg.Interval, lastNews: now - cfg.Interval*compareFor,
 	}
 	return m

@@ -36,14 +36,17 @@ const maxChanges = 1 << 14
 // returned.
 func (m *Machine) MemberChanged(now time.Duration, before, after *wire.Member) {
 	m.begin(now)
+	m.noteEnding(before, after)
+	m.noteAbsence(before, after)
 	met := before.State == 0 || before.Epoch != after.Epoch
 	switch {
 	case after.State == 0: // it is forgotten
 		delete(m.firsts, before.Name)
 		if o := m.byLife[life{before.Name, before.Epoch}]; o != nil && len(o.items) == 0 {
 			m.forget(o)
-		} else if o != nil {
-			m.watchChanges() // which forgets it later
+		}
+		if len(m.origins) > 0 {
+			m.watchChanges() // which forgets the rest later
 		}
 		return
 	case !met && protocol.Live(before.State) == protocol.Live(after.State):
@@ -89,8 +92,8 @@ func (m *Machine) retire(local *wire.Member) {
 }
 
 // expireChanges removes old changes, and the origins that other processes have
-// replaced. Failed members stay: they may only have been paused, and still have
-// their old broadcasts when they return.
+// replaced, except the last one of each name. Failed members stay: they may only
+// have been paused, and still have their old broadcasts when they return.
 func (m *Machine) expireChanges() {
 	c := &m.changes
 	if c.byName == nil || m.now-c.since < m.intervals(keepFor) {
@@ -109,13 +112,14 @@ func (m *Machine) expireChanges() {
 			continue
 		}
 		member, ok := m.cfg.Members.Peer(o.name)
-		replaced := !ok || member.Epoch != o.epoch
-		if replaced && len(o.items) == 0 {
+		o.replaced = !ok || member.Epoch != o.epoch
+		if o.replaced && len(o.items) == 0 && (!m.isOwed(o.life) || m.full()) {
 			m.forget(o)
 			continue
 		}
-		kept = kept || replaced // until its last broadcasts are dropped
-		o.counts = !replaced && protocol.Live(member.State)
+		again := m.now < o.countsUntil
+		kept = kept || again || o.replaced && len(o.items) > 0
+		o.counts = again || !o.replaced && protocol.Live(member.State)
 		m.updateMark(o)
 	}
 	if len(c.byName) == 0 && !kept {

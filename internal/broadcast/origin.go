@@ -35,6 +35,9 @@ type origin struct {
 	counts bool   // in the mark
 	mark   uint32 // its part of Machine.mark
 	index  int    // in Machine.origins
+
+	replaced    bool          // by another process, at least keepFor intervals ago
+	countsUntil time.Duration // also if the process has ended; see countAgain
 }
 
 const (
@@ -107,13 +110,16 @@ func (o *origin) remove(it *item) {
 	}
 }
 
-// originOf returns what is known of a process, which has to be a speaker. It
-// returns nil if there is no space.
+// originOf returns what is known of a process, which has to be a speaker or
+// have an ending. It returns nil if there is no space.
 func (m *Machine) originOf(l life) *origin {
 	if o := m.byLife[l]; o != nil {
 		return o
 	}
 	member, _ := m.cfg.Members.Peer(l.name)
+	if len(m.origins)+1 >= m.cfg.Origins {
+		m.forgetReplaced()
+	}
 	if len(m.origins) >= m.cfg.Origins && !m.evict() && member.Name != m.cfg.Members.Local().Name {
 		m.stats.Shed++
 		return nil
@@ -126,6 +132,9 @@ func (m *Machine) originOf(l life) *origin {
 	o := &origin{life: l, counts: true, index: len(m.origins), since: m.now}
 	m.origins = append(m.origins, o)
 	m.byLife[l] = o
+	if m.isOwed(l) {
+		m.watchChanges() // which takes it out of the mark
+	}
 	return o
 }
 
@@ -162,6 +171,9 @@ func (m *Machine) forget(o *origin) {
 	m.origins[len(m.origins)-1] = nil
 	m.origins = m.origins[:len(m.origins)-1]
 	delete(m.byLife, o.life)
+	if m.isOwed(o.life) { // or its delivered broadcasts would be told as missing
+		m.endings[o.name] = ending{epoch: o.epoch}
+	}
 }
 
 // hear processes broadcasts. repair reports that they were sent because this

@@ -26,7 +26,7 @@ func (m *Machine) applyClaim(u *wire.Update, fromSync, spread bool) {
 		return
 	}
 	claim := *u
-	if u.State == wire.Failed && protocol.Live(m.table.rows[ref].state) && (fromSync || m.lostWithin(u.From, cutPeriods)) {
+	if u.State == wire.Failed && protocol.Live(m.table.rows[ref].state) && (fromSync || m.crossedCut(ref, u)) {
 		// After a partition, each half has declared the other one
 		// failed. If both believed that when they meet again, all
 		// members would be failed. A suspicion can be refuted (H6). It
@@ -56,6 +56,30 @@ func (m *Machine) applyClaim(u *wire.Update, fromSync, spread bool) {
 // cutPeriods is the number of periods for which the verdicts of a member that has
 // returned may be from the time in which it was cut off.
 const cutPeriods = 5
+
+// crossedCut reports whether a verdict may come from the other side of a cut. If
+// that lasted about as long as a suspicion, the other side has reached verdicts
+// while this one only suspects their accusers.
+func (m *Machine) crossedCut(ref wire.Ref, u *wire.Update) bool {
+	if m.lostWithin(u.From, cutPeriods) {
+		return true
+	}
+	if s := m.suspicions.of(ref); s != nil && m.now-s.began >= s.least/2 {
+		return false // the member has had time to refute on this side, too
+	}
+	return m.wasMissed(u.From) || m.in.sender != u.Name && m.wasMissed(m.in.sender)
+}
+
+// wasMissed reports whether a member is suspect or failed, or was a moment ago.
+func (m *Machine) wasMissed(name string) bool {
+	ref, ok := m.table.find(name)
+	if !ok || ref == wire.Self {
+		return false
+	}
+	r := &m.table.rows[ref]
+	return r.state == wire.Suspect || m.lostWithin(name, cutPeriods) ||
+		r.flags.has(recovered) && m.now-m.table.changed[ref] < cutPeriods*m.ProbeInterval
+}
 
 // heardReason returns the reason for a state that another node reports. Alive
 // and Left come from the member itself, the others from an accuser.
@@ -140,6 +164,7 @@ func (m *Machine) setState(ref wire.Ref, u *wire.Update, reason protocol.Reason,
 	if r.state == wire.Failed && protocol.Live(u.State) {
 		r.flags.set(returned, before.Epoch == u.Epoch)
 	}
+	r.flags.set(recovered, r.state == wire.Suspect && u.State == wire.Alive && before.Epoch == u.Epoch)
 	if u.State == wire.Failed {
 		r.flags.set(declared, u.From == m.cfg.Name)
 	}

@@ -61,6 +61,44 @@ func TestRepeatedCuts(t *testing.T) {
 	}
 }
 
+// A cut ends when one side has reached its verdicts and the other has not, or
+// the packets that make up for them are lost. Those verdicts must not fail
+// members on their own side. That remains possible at a node that has not missed
+// the accuser at all, so a few are allowed.
+func TestVerdictsDoNotCrossACut(t *testing.T) {
+	const cuts, allowed = 20, 3
+	for _, test := range []struct {
+		size, side int
+		loss       float64
+		lasts      time.Duration
+	}{{4, 2, 0, 3 * time.Second}, {21, 10, 0, 5 * time.Second}, {15, 2, 0.2, 7 * time.Second}} {
+		wrong := map[uint64]bool{}
+		for seed := range uint64(cuts) {
+			s := sim.New(seed)
+			s.Net.Streams = true
+			clusterOf(t, s, test.size)
+			s.Run(s.Now() + 10*time.Second)
+			var side []string
+			for _, n := range s.Nodes()[:test.side] {
+				side = append(side, n.Name)
+			}
+			s.OnEvent = func(n *sim.Node, e *core.Event) {
+				if e.Kind == core.Changed && e.After.State == wire.Failed && slices.Contains(side, n.Name) == slices.Contains(side, e.After.Name) {
+					wrong[seed] = true
+				}
+			}
+			s.Net.Loss = test.loss
+			s.Net.Partition(side)
+			s.Run(s.Now() + test.lasts + time.Duration(seed)*25*time.Millisecond)
+			s.Net.Heal()
+			s.Run(s.Now() + 20*time.Second)
+		}
+		if len(wrong) > allowed {
+			t.Errorf("%+v: after %d of %d cuts a member failed on its own side", test, len(wrong), cuts)
+		}
+	}
+}
+
 func agreed(s *sim.Sim) bool {
 	for _, n := range s.Nodes() {
 		alive := 0

@@ -36,6 +36,8 @@ const (
 	returned
 	// declared: this node itself has declared it failed.
 	declared
+	// recovered: its last change was the refutation of a suspicion.
+	recovered
 )
 
 func (f flags) has(flag flags) bool { return f&flag != 0 }
@@ -54,7 +56,7 @@ type table struct {
 	free  []wire.Ref
 	names index
 	// changed has the time of the last change of the members that have failed or
-	// left, and of those that have returned since. For others it is not needed.
+	// left, and of those that have returned or recovered. Others do not need it.
 	changed map[wire.Ref]time.Duration
 	live    int
 	dead    int
@@ -134,7 +136,7 @@ func (t *table) reserve(n int) {
 
 // noteChange records the time of a change of a member, if it is needed.
 func (t *table) noteChange(ref wire.Ref, at time.Duration) {
-	if r := &t.rows[ref]; protocol.Live(r.state) && !r.flags.has(returned) {
+	if r := &t.rows[ref]; protocol.Live(r.state) && !r.flags.has(returned|recovered) {
 		delete(t.changed, ref)
 		return
 	}

@@ -222,6 +222,9 @@ func (m *Machine) hearList(sender *wire.Member, msg *wire.Message) {
 		b := &msg.Broadcasts[i]
 		theirs, ok := readEntry(b)
 		speaker, known := m.speaker(b.Origin, b.Epoch)
+		if !known && speaker.State == wire.Failed && speaker.Epoch == b.Epoch {
+			m.noteEnding(&speaker, &speaker) // a verdict that this node reached alone comes without a change
+		}
 		switch {
 		case !ok:
 			m.stats.Invalid++

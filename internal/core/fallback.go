@@ -88,6 +88,16 @@ func (m *Machine) pingStream(ref wire.Ref, seq uint32) *wire.Message {
 	return msg
 }
 
+// sendUpdate sends a member an update that gossip does not carry. Where packets
+// seem blocked, it goes over a stream as well.
+func (m *Machine) sendUpdate(to wire.Ref, u wire.Update) {
+	if !m.addUpdate(m.newPacketFor(to, protocol.Gossip), u) {
+		m.out.retract()
+	} else if m.blocksPackets(to) {
+		m.addUpdate(m.pingStream(to, m.nextSeq()), u)
+	}
+}
+
 // triesStreams reports whether a ping over a stream may get a response when one in
 // a packet did not. If both go the same way, the stream only shows that a port
 // refuses connections. A node needs that when it hears no other one. Otherwise its

@@ -90,9 +90,7 @@ func (m *Machine) askForgotten(u *wire.Update) {
 	}}
 	if u.State == wire.Suspect && m.in.from != wire.Self {
 		// The accuser needs a second one, and no member will be that.
-		if !m.addUpdate(m.newPacketFor(m.in.from, protocol.Gossip), claim) {
-			m.out.retract()
-		}
+		m.sendUpdate(m.in.from, claim)
 	}
 	claim.Epoch, claim.From = max(claim.Epoch, 1)-1, ""
 	seq := m.nextSeq()

@@ -69,9 +69,7 @@ func (m *Machine) noteVerdict(u *wire.Update) {
 func (m *Machine) tellVerdict(ref wire.Ref, incarnation uint32) {
 	u := wire.Update{Member: m.table.member(ref), From: m.cfg.Name}
 	u.State, u.Incarnation = wire.Failed, incarnation
-	if !m.addUpdate(m.newPacketFor(ref, protocol.Gossip), u) {
-		m.out.retract()
-	}
+	m.sendUpdate(ref, u)
 }
 
 // refuteAbove refutes an update with the local epoch and the given incarnation.

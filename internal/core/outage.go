@@ -23,6 +23,8 @@ import (
 type outage struct {
 	until  time.Duration
 	checks []*probe
+	// refused reports that a port began to refuse connections in this period.
+	refused bool
 }
 
 const (
@@ -66,10 +68,13 @@ func (m *Machine) noteSilence(p *probe, missed int) {
 // does, but fewer: one that responds is enough to end the isolation. Once it is
 // alone, its probes have to do. One that cannot send would only queue packets.
 func (m *Machine) checkMany() {
-	count := checksEach
+	count, refused := checksEach, m.outage.refused
+	m.outage.refused = false
 	switch {
 	case m.solitude.alone, m.reception.unable:
 		return
+	case refused && m.silence() > refusedPeriods*m.ProbeInterval:
+		count = maxChecks // it may be the last one, and has to try each port to know
 	case m.reception.isolated:
 		count = min(1+m.table.peers()/8, checksEach)
 	case m.now >= m.outage.until:

@@ -358,7 +358,9 @@ func (m *Machine) Refused(now time.Duration, seq uint32) {
 	m.failNotice(seq, true)
 	if p := m.pendingProbe(seq); p.active && p.seq == seq && m.table.is(p.ref, p.name, p.epoch) {
 		r := &m.table.rows[p.ref]
+		before := r.refuses
 		r.refuses = !r.flags.has(streamsBlocked) // otherwise its host always does
+		m.outage.refused = m.outage.refused || r.refuses && !before
 	}
 	m.unsent(seq)
 	if m.LoneTime > 0 && m.allRefuse() { // the verdict must not wait for a period that has become longer

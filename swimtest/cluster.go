@@ -82,16 +82,17 @@ func NewCluster(t testing.TB, n int, configure func(i int, cfg *swim.Config)) *C
 	return c
 }
 
-// awaitWatches waits until the nodes watch each other. It always waits a little,
-// so that the first packets between them arrive.
+// awaitWatches waits until the nodes watch each other, and then a little longer:
+// the end of a watch only proves a crash if the member has responded to a packet.
 func (c *Cluster) awaitWatches() {
 	want := min(watched, len(c.Nodes)-1)
 	for range watchPauses {
 		time.Sleep(awaitPause)
 		if !slices.ContainsFunc(c.Nodes, func(n *swim.Node) bool { return n.Stats().Watched < want }) {
-			return
+			break
 		}
 	}
+	time.Sleep(awaitPause)
 }
 
 // Start starts one more node, which joins the others. It does not wait until

@@ -165,15 +165,12 @@ func TestNobodyHealthyFails(t *testing.T) {
 		}
 	}
 	ours := startOurs(t, "ours", interop.Config{}, all[0].addr())
-	changes := ours.Events(t.Context())
 	time.Sleep(*healthyFor)
 	if got := len(ours.Members(swim.Alive)); got != 4 {
 		t.Errorf("ours sees %d members alive, want 4: %v", got, ours.Members())
 	}
-	for len(changes) > 0 {
-		if e := <-changes; e.Kind != swim.EventJoined {
-			t.Errorf("ours tells: %v", e)
-		}
+	if changes := ours.Stats().Changes; changes[swim.EventFailed]+changes[swim.EventLeft] > 0 {
+		t.Errorf("ours tells: %v", changes)
 	}
 	for _, n := range all {
 		n.events.mu.Lock()

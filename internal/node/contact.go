@@ -93,13 +93,11 @@ func (n *Node) contact(ctx context.Context, seeds []seed, enough int, how joinin
 
 // join joins one seed after a delay.
 func (c *contact) join(ctx context.Context, addr string, delay time.Duration) error {
-	timer := time.NewTimer(delay)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-	case <-ctx.Done():
+	if ctx.Err() != nil || delay > 0 && !sleep(delay, ctx.Done()) {
 		return errLate
 	}
+	timer := newStoppedTimer()
+	defer timer.Stop()
 	responded := make(chan answer, knocks)
 	places, dialTime := c.silent, time.Duration(0)
 	if c.crowded {

@@ -36,6 +36,11 @@ func (p prompt) Prompt() bool { return p.is }
 
 func (p prompt) WritePacket(b []byte, to string) error {
 	if p.takes > 0 {
+		// Virtual time stands still while the loop waits for the turn, so
+		// the reader must not sleep with it.
+		if bytes.Contains(debug.Stack(), []byte("readPackets")) {
+			return p.Memory.WritePacket(b, to)
+		}
 		pause(p.takes)
 	}
 	return p.traced.WritePacket(b, to)

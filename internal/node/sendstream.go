@@ -165,7 +165,7 @@ func (n *Node) watch(ctx context.Context, s *sendStream, end context.CancelCause
 // linger is set it waits a little for further ones. It ends before the other side
 // would end the stream, after Limits.StreamTimeout.
 func (n *Node) writeMessages(ctx context.Context, s *sendStream, linger bool) error {
-	idle := time.NewTimer(0)
+	idle := newStoppedTimer()
 	defer idle.Stop()
 	for began := n.clock.elapsed(); ; {
 		old := n.clock.elapsed()-began > n.cfg.StreamTimeout/2

@@ -26,6 +26,9 @@ const (
 	// streams, or with DisableCrashDetection, never do.
 	watched     = 3
 	watchPauses = 20
+	// watchDelay is the maximum time for which a node keeps its watches after
+	// members have joined. It is at most twice as long as the joins took.
+	watchDelay = time.Second
 )
 
 // Cluster is a cluster of nodes on one network in memory. Call its methods from
@@ -74,10 +77,12 @@ func NewCluster(t testing.TB, n int, configure func(i int, cfg *swim.Config)) *C
 	t.Helper()
 	c := &Cluster{Network: transport.NewMemoryNetwork(1), t: t, log: &testLog{t: t}}
 	t.Cleanup(c.log.end)
+	began := time.Now()
 	for range n {
 		c.Start(configure)
 	}
 	c.AwaitMembers()
+	time.Sleep(min(2*time.Since(began), watchDelay))
 	c.awaitWatches()
 	return c
 }

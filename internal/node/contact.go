@@ -130,9 +130,13 @@ func (c *contact) join(ctx context.Context, addr string, delay time.Duration) er
 // cluster starts at the same time, its first node has more requests than it can
 // answer at once.
 func (c *contact) insist(ctx context.Context, addr string, dialTime time.Duration) error {
+	var busy error
 	for pause := minBusyPause; ; pause = min(2*pause, maxBusyPause) {
 		err := c.Node.join(ctx, addr, dialTime, c.how)
-		if !isBusy(err) || !sleep(pause/2+rand.N(pause), ctx.Done()) {
+		if busy != nil && errors.Is(err, errLate) { // the last response says more
+			return busy
+		}
+		if busy = err; !isBusy(err) || !sleep(pause/2+rand.N(pause), ctx.Done()) {
 			return err
 		}
 		if c.done(addr) {

@@ -58,6 +58,9 @@ type Params struct {
 	// protocol need it: they have no digests, so an update that gossip misses
 	// waits for the next sync.
 	SpreadLists bool
+	// Guest follows three rules of another protocol: a sync exchanges whole
+	// lists, no sync is deferred, and only the packet limits an ack's payload.
+	Guest bool
 	// HealthMax is Lifeguard's S: the maximum factor by which a node that
 	// seems slow extends its own probe interval and timeout. 0 turns that off.
 	HealthMax int
@@ -80,7 +83,7 @@ type FailureTiming struct {
 	LeastSuspicion time.Duration
 	// LoneTime is the time without packets after which the others count as
 	// failed for the users of this node, if their ports refuse connections or
-	// there is only one. Members of another protocol need it. 0 means the times
+	// there are at most two. Members of another protocol need it. 0 means the times
 	// in isolation.go and solitude.go.
 	LoneTime time.Duration
 }

@@ -113,7 +113,7 @@ func (m *Machine) startSolitude() {
 }
 
 func (m *Machine) solitudeTime() time.Duration {
-	if m.LoneTime > 0 && m.table.peers() == 1 {
+	if m.LoneTime > 0 && m.table.peers() <= 2 {
 		return m.LoneTime
 	}
 	return solitudePeriods * m.ProbeInterval

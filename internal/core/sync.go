@@ -25,6 +25,10 @@ func (m *Machine) startSync() {
 	}
 	m.next.sync = m.now + m.syncInterval()
 	for _, ref := range m.pick(1, wire.ForSync, wire.Self) {
+		if m.Guest {
+			m.syncWith(m.table.addr(ref), overStreams)
+			continue
+		}
 		m.startComparison(ref, true)
 	}
 }
@@ -57,7 +61,7 @@ func (m *Machine) receiveSync(from Path, msg *wire.Message) {
 	reply := m.newResponse(from, protocol.SyncReply)
 	reply.Seq = msg.Seq
 	switch {
-	case *protocol.FirstRow(msg) == 0 && !m.in.newcomer && m.overloaded():
+	case *protocol.FirstRow(msg) == 0 && !m.in.newcomer && !m.Guest && m.overloaded():
 		*protocol.NextRow(reply) = protocol.Later
 		return
 	case from.Stream:

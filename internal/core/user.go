@@ -74,7 +74,7 @@ func (m *Machine) reportPing(ref wire.Ref, took time.Duration, payload []byte) {
 	if !m.cfg.Pings {
 		return
 	}
-	if len(payload) > MaxAckPayloadBytes { // malformed, but the member is alive
+	if len(payload) > MaxAckPayloadBytes && !m.Guest { // malformed, but the member is alive
 		payload = nil
 		m.stats.PayloadsShed++
 	}

@@ -26,9 +26,9 @@ const (
 	// declared failed may return until then.
 	quietPeriods = 10
 	// ownLonePeriods is the LoneTime of swim's own timing in protocol periods. It
-	// applies if the ports of all other members refuse connections. If the only
-	// other member is silent instead, it fails when this node is isolated, about
-	// as soon as with memberlist. Without a LoneTime, that would take 30 periods.
+	// applies if the ports of all other members refuse connections. If one or
+	// two are silent instead, they fail when this node is isolated, about as soon
+	// as with memberlist. Without a LoneTime, that would take 30 periods.
 	ownLonePeriods = 2
 )
 

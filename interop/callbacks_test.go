@@ -70,7 +70,7 @@ func TestARefusedJoinIsAnswered(t *testing.T) {
 		t.Errorf("the node gets %v, want the refusal", err)
 	}
 	all, err := b.readTable(&input{data: answer.Bytes(), at: 1})
-	if err != nil || len(all.updates) != 1 || all.updates[0].Name != "b" {
+	if err != nil || len(all.rows) != 1 || all.rows[0].Name != "b" {
 		t.Errorf("answered %+v, %v", all, err)
 	}
 }
@@ -84,7 +84,7 @@ func TestVersionsHaveToMatch(t *testing.T) {
 	} {
 		m := memberC()
 		m.Token = versions
-		if err := newBench(t).checkVersions([]wire.Update{{Member: m}}); (err == nil) != ok {
+		if err := newBench(t).checkVersions([]row{{Member: m}}); (err == nil) != ok {
 			t.Errorf("%x: %v", versions, err)
 		}
 	}
@@ -119,8 +119,8 @@ func TestMessagesOfAPacket(t *testing.T) {
 	if err := b.Gossip(peerAddr, make([]byte, b.Room()-PayloadOverhead)); err != nil {
 		t.Errorf("a payload that fills the packet: %v", err)
 	}
-	if err := b.Gossip(peerAddr, make([]byte, packetBytes)); !errors.Is(err, errLong) {
-		t.Errorf("a payload that does not fit: %v", err)
+	if err := b.Gossip(peerAddr, make([]byte, packetBytes)); err != nil {
+		t.Errorf("a payload that needs a longer packet: %v", err)
 	}
 }
 

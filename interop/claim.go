@@ -51,34 +51,57 @@ func (t *Transport) member(r *record) (wire.Member, bool) {
 	if ip.Is4In6() {
 		m.Token += longAddress
 	}
+	return m, true
+}
+
+// admit reports whether the node gets the announcement of a member, and sets its
+// epoch. marked reports whether it has the mark of a swim node.
+func (t *Transport) admit(m *wire.Member, marked bool) bool {
 	if t.cfg.Callbacks.Alive != nil {
-		if p, err := t.peer(&m); err != nil || t.cfg.Callbacks.Alive(p) != nil {
-			return wire.Member{}, false
+		if p, err := t.peer(m); err != nil || t.cfg.Callbacks.Alive(p) != nil {
+			return false
 		}
 	}
 	self, _ := t.host.Member(t.host.Name)
 	if m.Name == self.Name {
-		if m.Addr != self.Addr && t.conflict(&self, &m) {
-			return wire.Member{}, false
-		}
-		m.Epoch, m.Token = self.Epoch, self.Token
-		return m, true
+		return t.admitSelf(m, &self)
 	}
-	m.Epoch = self.Epoch + guestEpochs
 	known, ok := t.host.Member(m.Name)
-	if ok {
+	switch {
+	case !ok:
+		m.Epoch = self.Epoch + guestEpochs
+	case known.Addr == m.Addr:
 		m.Epoch = known.Epoch
-		if known.Addr != m.Addr {
-			if protocol.Live(known.State) { // two processes have that name, and the first one keeps it
-				t.conflict(&known, &m)
-				return wire.Member{}, false
-			}
-			m.Epoch++
+		if m.Incarnation == known.Incarnation { // see admitSelf
+			m.Meta, m.Token = known.Meta, known.Token
 		}
+	case protocol.Live(known.State): // two processes have that name, and the first one keeps it
+		t.conflict(&known, m)
+		return false
+	default:
+		m.Epoch = known.Epoch + 1
 	}
-	t.noteAnnounced(&m, &known, r.swim)
+	t.noteAnnounced(m, &known, marked)
 	t.sources.add(m.Addr, m.Name)
-	return m, true
+	return true
+}
+
+// admitSelf is admit for an announcement of this node.
+//
+// A restarted process may have the incarnation of its predecessor, with other
+// metadata or versions. Of two such announcements, memberlist keeps the first,
+// while the node would choose by content. So all keep the first, and the new
+// process gets it with a higher incarnation, which it has to refute.
+func (t *Transport) admitSelf(m, self *wire.Member) bool {
+	if m.Addr != self.Addr {
+		if t.conflict(self, m) {
+			return false
+		}
+	} else if m.Incarnation == self.Incarnation && (m.Meta != self.Meta || m.Token[:versionBytes] != t.versions) {
+		m.Incarnation++
+	}
+	m.Epoch, m.Token = self.Epoch, self.Token
+	return true
 }
 
 // conflict reports that a name is announced with another address. It returns
@@ -96,10 +119,10 @@ func (t *Transport) conflict(existing, other *wire.Member) bool {
 }
 
 // accused returns the update in a suspect or dead message. It returns false if
-// the member is unknown.
+// the member is unknown, or if a suspicion would bring back one that has gone.
 func (t *Transport) accused(r *record, state wire.State) (wire.Update, bool) {
 	m, ok := t.host.Member(r.node)
-	if !ok || r.incarnation == 0 {
+	if !ok || r.incarnation == 0 || state == wire.Suspect && !protocol.Live(m.State) {
 		return wire.Update{}, false
 	}
 	u := wire.Update{Member: m, From: r.from}

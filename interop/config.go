@@ -61,6 +61,10 @@ const leastProtocol, greatestProtocol = 1, 5
 
 // Sockets are packets and streams between addresses of the form ip:port. The
 // transports of package transport implement it.
+//
+// Sockets that have each packet in a slice of its own can add the method
+// NextPacket() (p []byte, from string, err error). It replaces ReadPacket, and
+// its packets may exceed 64 KiB.
 type Sockets interface {
 	Addr() string
 	ReadPacket(p []byte) (n int, from string, err error)
@@ -89,6 +93,12 @@ type Callbacks struct {
 	// List is called with the number of bytes of each member list that this
 	// node sends, before compression and with the state of the user.
 	List func(bytes int)
+	// LocalState and MergeState replace the StateDelegate, and Message
+	// replaces NotifyMessage for messages over streams. These three may block:
+	// each call runs in the goroutine of its stream, concurrently with others.
+	LocalState func(join bool) []byte
+	MergeState func(state []byte, join bool)
+	Message    func(payload []byte)
 }
 
 // Peer is a member as memberlist describes it.

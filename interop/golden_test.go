@@ -33,7 +33,7 @@ var goldens = []struct {
 	{
 		"ping", "0085 a44e6f6465 a161 a55365714e6f 02 aa536f7572636541646472 a47f070103 aa536f757263654e6f6465 a163 aa536f75726365506f7274 cd461a",
 		appendPing(nil, 2, "a", "c", home(3)),
-		record{seq: 2, node: "a", sourceNode: "c"},
+		record{seq: 2, node: "a", sourceNode: "c", sourceAddr: home(3).ip, sourcePort: 17946},
 	},
 	{
 		"ack", "0282 a75061796c6f6164 c0 a55365714e6f 02",
@@ -44,7 +44,7 @@ var goldens = []struct {
 		"indirect ping", "0188 a44e61636b c3 a44e6f6465 a161 a4506f7274 cd461a a55365714e6f 06 aa536f7572636541646472 a47f070102 " +
 			"aa536f757263654e6f6465 a162 aa536f75726365506f7274 cd461a a6546172676574 a47f070101",
 		appendIndirectPing(nil, 6, "a", home(1), "b", home(2)),
-		record{seq: 6, node: "a", sourceNode: "b", nack: true, target: home(1).ip, port: 17946},
+		record{seq: 6, node: "a", sourceNode: "b", sourceAddr: home(2).ip, sourcePort: 17946, nack: true, target: home(1).ip, port: 17946},
 	},
 	{
 		"nack", "0b81 a55365714e6f 07",

@@ -69,12 +69,15 @@ func (b *bench) receives(packet []byte) (got []wire.Message) {
 	p := make([]byte, 1401)
 	for {
 		n, from, err := b.ReadPacket(p)
-		if err != nil || from != peerAddr {
-			b.Fatal(from, err)
+		if err != nil {
+			b.Fatal(err)
 		}
 		var m wire.Message
 		if err := b.open(&m, append([]byte{}, p[:n]...)); err != nil {
 			m = wire.Message{} // the node counts it as corrupt
+		}
+		if from != peerAddr && m.Kind != protocol.Ping { // a ping names the address for its ack
+			b.Fatal(from)
 		}
 		if m.Kind == protocol.Ping && m.Seq == 99 {
 			return got

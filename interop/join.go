@@ -43,23 +43,26 @@ func (t *Transport) Join(to string) (end func()) {
 	}
 	j.calls[to].count++
 	return func() {
-		if merge := j.end(to); merge != nil {
+		for merge := j.end(to); merge != nil; merge = j.end(to) {
 			merge()
 		}
 		j.release()
 	}
 }
 
-// end ends one join and returns what is left to do.
+// end returns a merge that is left to do, or else ends one join. So messages are
+// held until the merge has returned.
 func (j *joins) end(to string) (merge func()) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	calls := j.calls[to]
-	merge, calls.merge = calls.merge, nil
+	if merge, calls.merge = calls.merge, nil; merge != nil {
+		return merge
+	}
 	if calls.count--; calls.count == 0 {
 		delete(j.calls, to)
 	}
-	return merge
+	return nil
 }
 
 // setMerge returns false if the join has ended by now.

@@ -3,9 +3,12 @@ package interop
 import (
 	"context"
 	"fmt"
+	"math"
 	"slices"
 	"sync"
 	"time"
+
+	"github.com/swim-go/swim/wire"
 )
 
 // Send sends a payload to the member at an address over a stream, so that it can
@@ -31,13 +34,30 @@ func (t *Transport) Send(ctx context.Context, to string, payload []byte) error {
 }
 
 // Gossip sends payloads to the member at an address in as few packets as they
-// fit into. Programs of memberlist pass on what they receive in this way.
+// fit into. Programs of memberlist pass on what they receive in this way. A
+// payload that exceeds a packet is sent in a longer one, as memberlist does.
 func (t *Transport) Gossip(to string, payloads ...[]byte) error {
 	c := t.compound(to)
 	for _, p := range payloads {
-		c.add(append([]byte{typeUser}, p...))
+		message := append([]byte{typeUser}, p...)
+		if len(message) <= min(c.most, math.MaxUint16) { // a compound has 16 bits for a length
+			c.add(message)
+		} else if err := c.send(message); err != nil {
+			c.err = err
+		}
 	}
 	return c.flush()
+}
+
+// Announce sends the present metadata of this node to the member at an address,
+// ahead of the gossip.
+func (t *Transport) Announce(to string) error {
+	self, _ := t.host.Member(t.host.Name)
+	claim, err := t.appendUpdate(nil, &wire.Update{Member: self})
+	if err != nil {
+		return err
+	}
+	return t.sockets.WritePacket(t.wrap(claim), to)
 }
 
 // Room returns the number of bytes for the payloads in a packet. Each takes
@@ -55,6 +75,18 @@ func (t *Transport) message(name, from string, payload []byte) {
 		payload = slices.Clone(payload)
 		t.joins.pass(func() { t.host.Message(name, from, payload) })
 	}
+}
+
+// streamMessage passes on a message that has arrived over a stream.
+func (t *Transport) streamMessage(from string, payload []byte) {
+	if t.cfg.Callbacks.Message == nil {
+		t.message(t.sources.alone(from), from, payload)
+		return
+	}
+	passed := make(chan struct{})
+	t.joins.pass(func() { close(passed) })
+	<-passed
+	t.cfg.Callbacks.Message(payload)
 }
 
 // pings has the calls of Ping that wait for a response. They are numbered from

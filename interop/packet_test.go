@@ -184,3 +184,36 @@ func TestUnsupportedMessages(t *testing.T) {
 		t.Errorf("got %v", err)
 	}
 }
+
+func TestThePartsOfAPacketShareOneLimit(t *testing.T) {
+	b, unpacked := newBench(t), 0
+	b.host.Message = func(_, _ string, p []byte) { unpacked += len(p) }
+	c := compound{most: maxPacketBytes, send: func(p []byte) error { return b.receive(p, peerAddr) }}
+	for range 100 {
+		c.add(compress(bytes.Repeat([]byte{typeUser}, 20_000)))
+	}
+	if err := c.flush(); err == nil || unpacked > maxPacketBytes {
+		t.Errorf("one packet has unpacked to %d bytes: %v", unpacked, err)
+	}
+}
+
+func TestASuspicionBringsNoMemberBack(t *testing.T) {
+	b, c := newBench(t), memberC()
+	c.State = wire.Failed
+	b.members["c"] = c
+	if got := b.receives(appendAccusation(nil, typeSuspect, "c", 99, "a")); len(got) > 0 {
+		t.Errorf("got %+v", got)
+	}
+}
+
+func TestABurstOfRequestsIsRemembered(t *testing.T) {
+	var r requests
+	for seq := range uint32(maxRequests) {
+		r.add(request{seq: seq - 100, kind: protocol.Ping})
+	}
+	for seq := range uint32(maxRequests) {
+		if _, ok := r.find(seq - 100); !ok {
+			t.Fatalf("request %d is lost", seq)
+		}
+	}
+}

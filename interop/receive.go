@@ -8,6 +8,7 @@ import (
 	"hash/crc32"
 	"io"
 	"net/netip"
+	"sync"
 
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/wire"
@@ -17,9 +18,9 @@ const (
 	// maxLayers is the maximum number of layers around a message in a packet:
 	// a checksum, a compression, and compounds.
 	maxLayers = 6
-	// maxRatio is the maximum ratio by which compression may have shortened a
-	// message. That of member lists is below 30.
-	maxRatio = 256
+	// maxAckPayloadBytes is the maximum size of a payload that the node gets
+	// with an ack. With a longer one, it could drop the ack as oversized.
+	maxAckPayloadBytes = 800
 )
 
 var (
@@ -35,6 +36,7 @@ func (t *Transport) receive(packet []byte, from string) error {
 	if err != nil {
 		return err
 	}
+	t.budget = max(maxPacketBytes, t.cfg.PacketBytes)
 	err = t.receiveLayer(packet, from, 0)
 	// Members of memberlist take the last one first, too. Programs rely on it:
 	// the queue of broadcasts sends the newest first.
@@ -65,11 +67,14 @@ func (t *Transport) receiveLayer(data []byte, from string, depth int) error {
 		}
 		return t.receiveLayer(data[in.at:], from, depth+1)
 	case typeCompressed:
-		plain, err := decompress(&in, maxPacketBytes)
+		// All parts share one budget. With a limit for each, compounds of
+		// compressed compounds would multiply it.
+		plain, err := decompress(&in, t.budget)
 		if err != nil {
+			t.budget = 0
 			return err
 		}
-		// A second compression could unpack to a multiple of that.
+		t.budget -= len(plain)
 		if len(plain) > 0 && plain[0] == typeCompressed {
 			return errLayers
 		}
@@ -102,14 +107,21 @@ func (t *Transport) receiveCompound(in *input, from string, depth int) error {
 	return errors.Join(in.err, problem)
 }
 
+// unpackers has decompressors, which take 20 KiB each.
+var unpackers = sync.Pool{New: func() any { return new(lzw.Reader) }}
+
 // decompress returns the message in a compressed one, of up to most bytes.
 func decompress(in *input, most int) ([]byte, error) {
 	r := in.record()
 	if in.err != nil || r.algorithm != 0 {
 		return nil, errMalformed
 	}
-	most = min(most, maxRatio*len(r.compressed))
-	unpacker := lzw.NewReader(bytes.NewReader(r.compressed), lzw.LSB, 8)
+	if most == 0 {
+		return nil, errUnpacked
+	}
+	unpacker := unpackers.Get().(*lzw.Reader)
+	defer unpackers.Put(unpacker)
+	unpacker.Reset(bytes.NewReader(r.compressed), lzw.LSB, 8)
 	plain, err := io.ReadAll(io.LimitReader(unpacker, int64(most)+1))
 	switch {
 	case err != nil:
@@ -131,7 +143,7 @@ func (t *Transport) receiveMessage(kind byte, r *record, from string) error {
 		t.noteHeard(r.sourceNode, r)
 		return t.deliver(&wire.Message{
 			Kind: protocol.Ping, Seq: r.seq, Sender: t.sender(r.sourceNode, from), Target: t.host.Name,
-		}, from)
+		}, r.replyAddr(from))
 	case typeIndirectPing:
 		m := wire.Message{Kind: protocol.PingReq, Seq: r.seq, Sender: t.sender(r.sourceNode, from), Target: r.node}
 		// A member can request a ping to itself, to check the address that it announces.
@@ -140,13 +152,13 @@ func (t *Transport) receiveMessage(kind byte, r *record, from string) error {
 				Name: r.node, Addr: netip.AddrPortFrom(ip.Unmap(), r.port).String(), Epoch: m.Sender.Epoch, State: wire.Alive,
 			}}}
 		}
-		return t.deliver(&m, from)
+		return t.deliver(&m, r.replyAddr(from))
 	case typeAck, typeNack:
 		return t.receiveResponse(kind, r, from)
 	case typeAlive:
 		t.claimed(wire.Alive)
 		m, ok := t.member(r)
-		if !ok {
+		if !ok || !t.admit(&m, r.swim) {
 			return errMalformed
 		}
 		return t.gossip(wire.Update{Member: m}, from)
@@ -197,6 +209,9 @@ func (t *Transport) receiveResponse(kind byte, r *record, from string) error {
 		if t.returns(q.target) {
 			return nil
 		}
+	}
+	if len(r.payload) > maxAckPayloadBytes {
+		r.payload = nil
 	}
 	m := wire.Message{Kind: protocol.Ack, Seq: r.seq, Target: q.target, Payload: r.payload}
 	*protocol.ViewDigest(&m) = protocol.NoView

@@ -1,6 +1,9 @@
 package interop
 
-import "math"
+import (
+	"math"
+	"net/netip"
+)
 
 // The types of messages. Integers outside of MessagePack are in network byte
 // order.
@@ -44,6 +47,8 @@ type record struct {
 	state       uint64
 
 	sourceNode string
+	sourceAddr []byte
+	sourcePort uint16
 	target     []byte // the address, with port, of an indirect ping
 	nack, join bool
 	swim       bool   // see markField
@@ -84,6 +89,10 @@ func (in *input) record() (r record) {
 			r.state = in.number(math.MaxUint8)
 		case "SourceNode":
 			r.sourceNode = string(in.bytes())
+		case "SourceAddr":
+			r.sourceAddr = in.bytes()
+		case "SourcePort":
+			r.sourcePort = uint16(in.number(math.MaxUint16))
 		case "Target":
 			r.target = in.bytes()
 		case "Nack":
@@ -109,4 +118,14 @@ func (in *input) record() (r record) {
 		}
 	}
 	return r
+}
+
+// replyAddr returns the address for the response to a request from a source. The
+// two differ if a transport sends packets over connections.
+func (r *record) replyAddr(source string) string {
+	ip, ok := netip.AddrFromSlice(r.sourceAddr)
+	if ip = ip.Unmap(); !ok || r.sourcePort == 0 {
+		return source
+	}
+	return netip.AddrPortFrom(ip, r.sourcePort).String()
 }

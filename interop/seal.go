@@ -9,6 +9,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"sync"
 )
 
 // The outer layers of packets and streams are a label and a sealed box.
@@ -50,16 +51,21 @@ func (t *Transport) SetKeys(keys ...[]byte) error {
 	return nil
 }
 
-// seals reports whether messages are sealed. Boxes have a random nonce, and
-// nothing protects against repeated ones.
-func (t *Transport) seals() bool { return len(*t.keys.Load()) > 0 && !t.cfg.SendPlain }
+// sealingKey returns the key that seals messages, or nil. Boxes have a random
+// nonce, and nothing protects against repeated ones.
+func (t *Transport) sealingKey() cipher.AEAD {
+	if keys := *t.keys.Load(); len(keys) > 0 && !t.cfg.SendPlain {
+		return keys[0]
+	}
+	return nil
+}
 
 // appendBox appends a box. The data in extra is authenticated as well.
-func (t *Transport) appendBox(b, content, extra []byte) []byte {
+func appendBox(key cipher.AEAD, b, content, extra []byte) []byte {
 	var nonce [nonceBytes]byte
 	_, _ = rand.Read(nonce[:]) // never fails
 	b = append(append(b, boxPlain), nonce[:]...)
-	return (*t.keys.Load())[0].Seal(b, nonce[:], content, extra)
+	return key.Seal(b, nonce[:], content, extra)
 }
 
 // openBox returns the content of a box, which it overwrites.
@@ -116,7 +122,7 @@ func (t *Transport) readLabel(in *input) error {
 // overhead returns the number of bytes that the outer layers add to a packet.
 func (t *Transport) overhead() int {
 	n := len(t.appendLabel(nil))
-	if t.seals() {
+	if t.sealingKey() != nil {
 		n += boxBytes
 	}
 	return n
@@ -125,10 +131,11 @@ func (t *Transport) overhead() int {
 // wrap returns a packet with its outer layers.
 func (t *Transport) wrap(packet []byte) []byte {
 	out := t.appendLabel(make([]byte, 0, len(packet)+t.overhead()))
-	if !t.seals() {
+	key := t.sealingKey()
+	if key == nil {
 		return append(out, packet...)
 	}
-	return t.appendBox(out, packet, []byte(t.cfg.Label))
+	return appendBox(key, out, packet, []byte(t.cfg.Label))
 }
 
 // unwrap removes the outer layers of a packet.
@@ -162,11 +169,12 @@ func (t *Transport) wrapStream(message []byte, dialled bool) []byte {
 	if dialled {
 		out = t.appendLabel(nil)
 	}
-	if !t.seals() {
+	key := t.sealingKey()
+	if key == nil {
 		return append(out, message...)
 	}
 	head := binary.BigEndian.AppendUint32([]byte{typeEncrypted}, uint32(len(message)+boxBytes))
-	return t.appendBox(append(out, head...), message, append(head, t.cfg.Label...))
+	return appendBox(key, append(out, head...), message, append(head, t.cfg.Label...))
 }
 
 // openStream reads a box over a stream, after its type.
@@ -186,11 +194,16 @@ func (t *Transport) openStream(in *input) ([]byte, error) {
 	return t.openBox(box, extra)
 }
 
+// packers has compressors, which take 64 KiB each.
+var packers = sync.Pool{New: func() any { return new(lzw.Writer) }}
+
 // compress returns the compressed form of a message, or the message if that is
 // not shorter.
 func compress(message []byte) []byte {
 	var packed bytes.Buffer
-	w := lzw.NewWriter(&packed, lzw.LSB, 8)
+	w := packers.Get().(*lzw.Writer)
+	defer packers.Put(w)
+	w.Reset(&packed, lzw.LSB, 8)
 	_, err := w.Write(message)
 	if err = errors.Join(err, w.Close()); err != nil || packed.Len()+16 >= len(message) {
 		return message

@@ -14,6 +14,8 @@ const (
 	packetBytes = 1400
 	// maxCompound is the maximum number of messages in a compound.
 	maxCompound = 255
+	// probeBytes is enough for most pings and acks.
+	probeBytes = 128
 )
 
 // WritePacket translates a message of the node and sends it. It takes several
@@ -62,7 +64,7 @@ func (t *Transport) request(m *wire.Message, to string) ([]byte, error) {
 		if t.cfg.Callbacks.AckPayload != nil && m.Target == "" { // it is not passed on for another one
 			payload = t.cfg.Callbacks.AckPayload()
 		}
-		return t.markOwn(appendAck(nil, m.Seq, payload)), nil
+		return t.markOwn(appendAck(make([]byte, 0, probeBytes), m.Seq, payload)), nil
 	case protocol.Nack:
 		return appendNack(nil, m.Seq), nil
 	}
@@ -73,14 +75,14 @@ func (t *Transport) request(m *wire.Message, to string) ([]byte, error) {
 	}
 	switch m.Kind {
 	case protocol.Ping:
-		t.requests.add(request{m.Seq, m.Kind, m.Target, to})
-		return t.markOwn(appendPing(nil, m.Seq, m.Target, self.Name, own)), nil
+		t.requests.add(request{seq: m.Seq, kind: m.Kind, target: m.Target, to: to})
+		return t.markOwn(appendPing(make([]byte, 0, probeBytes), m.Seq, m.Target, self.Name, own)), nil
 	case protocol.Compare:
 		// A comparison begins with digests, which memberlist does not have.
 		// An ack shows that the member is there, and the node then exchanges
 		// the whole lists.
 		name := t.sources.name(to)
-		t.requests.add(request{m.Seq, m.Kind, name, to})
+		t.requests.add(request{seq: m.Seq, kind: m.Kind, target: name, to: to})
 		return t.markOwn(appendPing(nil, m.Seq, name, self.Name, own)), nil
 	case protocol.PingReq:
 		target, ok := t.host.Member(m.Target)

@@ -8,6 +8,8 @@ import (
 	"io"
 	"net"
 	"slices"
+	"sync/atomic"
+	"time"
 
 	"github.com/swim-go/swim/internal/guest"
 	"github.com/swim-go/swim/internal/protocol"
@@ -45,7 +47,33 @@ type stream struct {
 	written  []byte // by the node, until it is a whole frame
 	unread   []byte // by the node, of the message from the member
 	received bool
+	err      error // of receive
+
+	// closed is called when the node is done with the stream.
+	closed atomic.Pointer[func()]
 }
+
+func (s *stream) Close() error {
+	err := s.Conn.Close()
+	if f := s.closed.Swap(nil); f != nil {
+		(*f)()
+	}
+	return err
+}
+
+// SetReadDeadline only passes on a deadline that interrupts the stream. The node
+// extends the others with the bytes that it reads, but it sees none before the
+// message is complete, so a large state would never cross a slow link.
+// Limits.StreamTimeout still applies.
+func (s *stream) SetReadDeadline(at time.Time) error {
+	if at.After(time.Now()) {
+		return nil
+	}
+	return s.Conn.SetReadDeadline(at)
+}
+
+// SetWriteDeadline does nothing, for the same reason.
+func (s *stream) SetWriteDeadline(time.Time) error { return nil }
 
 // frameHeadBytes is the length of the length before each message of the node.
 const frameHeadBytes = 4
@@ -72,9 +100,13 @@ func (s *stream) Write(p []byte) (int, error) {
 }
 
 func (s *stream) Read(p []byte) (int, error) {
+	if s.err != nil {
+		return 0, s.err
+	}
 	if !s.received {
 		m, err := s.receive()
 		if err != nil {
+			s.err = err
 			return 0, err
 		}
 		s.received = true
@@ -98,13 +130,15 @@ func (t *Transport) DialStream(ctx context.Context, to string) (net.Conn, error)
 		return nil, err
 	}
 	d := &dialled{t: t, conn: conn, to: to}
-	return &stream{Conn: conn, t: t, send: d.send, receive: d.receive}, nil
+	d.stream = &stream{Conn: conn, t: t, send: d.send, receive: d.receive}
+	return d.stream, nil
 }
 
 // dialled is a request of this node.
 type dialled struct {
 	t       *Transport
 	conn    net.Conn
+	stream  *stream
 	to      string
 	request wire.Message
 	join    bool
@@ -156,18 +190,19 @@ func (d *dialled) receive() (*wire.Message, error) {
 		if err != nil {
 			return nil, err
 		}
-		m.Sender = d.t.speaker(table.updates, d.to, true)
 		if d.request.Kind == protocol.Ping { // see announcesDeparture
+			m.Sender = d.t.speaker(d.t.updates(table.rows), d.to, true)
 			m.Kind, *protocol.ViewDigest(m) = protocol.Ack, protocol.NoView
 			return m, nil
 		}
 		if err := d.t.checkMerge(&table, d.join); err != nil {
 			return nil, err
 		}
-		m.Kind, m.Target, m.Updates = protocol.SyncReply, "", table.updates
+		m.Kind, m.Target, m.Updates = protocol.SyncReply, "", d.t.updates(table.rows)
+		m.Sender = d.t.speaker(m.Updates, d.to, true)
 		merge := func() { d.t.mergeState(m.Sender.Name, table.state, d.join) }
 		if !d.join || !d.t.joins.setMerge(d.to, merge) {
-			merge()
+			d.stream.closed.Store(&merge) // the state may be about the new members
 		}
 		return m, nil
 	case kind == typeAck:
@@ -225,16 +260,16 @@ func (a *accepted) receive() (*wire.Message, error) {
 			return nil, err
 		}
 		a.state, a.news = a.t.localState(a.table.join), make(map[string]bool)
-		for i := range a.table.updates {
-			if name := a.table.updates[i].Name; !a.t.knows(name) {
+		for i := range a.table.rows {
+			if name := a.table.rows[i].Name; !a.t.knows(name) {
 				a.news[name] = true
 			}
 		}
 		if err := a.t.checkMerge(&a.table, a.table.join); err != nil {
 			return nil, errors.Join(err, a.refuse())
 		}
-		m := &wire.Message{Kind: protocol.Sync, Seq: 1, Updates: a.table.updates}
-		m.Sender = a.t.speaker(a.table.updates, from, false)
+		m := &wire.Message{Kind: protocol.Sync, Seq: 1, Updates: a.t.updates(a.table.rows)}
+		m.Sender = a.t.speaker(m.Updates, from, false)
 		a.sender = m.Sender.Name
 		return m, nil
 	case typeUser:
@@ -242,7 +277,7 @@ func (a *accepted) receive() (*wire.Message, error) {
 		if in.err != nil {
 			return nil, in.err
 		}
-		a.t.message(a.t.sources.alone(from), from, payload)
+		a.t.streamMessage(from, payload)
 		return nil, io.EOF // there is no response
 	case typePing:
 		r := in.record()

@@ -4,48 +4,65 @@ import (
 	"fmt"
 	"net"
 
+	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/wire"
 )
 
 // table is what a push/pull carries: a member list and the state of a user.
 type table struct {
-	join    bool
-	updates []wire.Update
-	state   []byte
+	join  bool
+	rows  []row
+	state []byte
 }
+
+// row is a valid row of a member list, without an epoch.
+type row struct {
+	wire.Member
+	marked bool // see markField
+}
+
+// presizedRows is the maximum number of rows that get memory before they arrive.
+const presizedRows = 256
 
 // readTable reads a push/pull after its type.
 func (t *Transport) readTable(in *input) (table, error) {
 	head := in.record()
-	all := table{join: head.join}
+	all := table{join: head.join, rows: make([]row, 0, min(head.rows, presizedRows))}
 	for range head.rows {
 		r := in.record()
 		if in.err != nil {
 			break
 		}
-		if u, ok := t.row(&r); ok {
-			all.updates = append(all.updates, u)
+		m, valid := t.member(&r)
+		if state, ok := stateOf(r.state); ok && valid {
+			m.State = state
+			all.rows = append(all.rows, row{m, r.swim})
 		}
 	}
 	all.state = in.next(head.stateBytes)
 	return all, in.err
 }
 
-// row returns the update for a row of a member list. It returns false for one
-// that is invalid, and for an unknown member that is not alive: memberlist does
-// not enter those either, and believes the first report of a death, so we must
-// not pass one on that may be old.
-func (t *Transport) row(r *record) (wire.Update, bool) {
-	state, ok := stateOf(r.state)
-	if !ok {
-		return wire.Update{}, false
+// updates returns the updates for the rows of a member list.
+//
+// A row that is not alive counts only for a member that is known at its address.
+// Memberlist believes the first report of a death, so an old one must not be
+// passed on, nor one about the process that had the name before.
+func (t *Transport) updates(rows []row) []wire.Update {
+	updates := make([]wire.Update, 0, len(rows))
+	for _, r := range rows {
+		if r.State != wire.Alive {
+			known, ok := t.host.Member(r.Name)
+			if !ok || known.Addr != r.Addr || r.State == wire.Suspect && !protocol.Live(known.State) {
+				continue
+			}
+			r.Epoch, r.Meta, r.Token = known.Epoch, known.Meta, known.Token
+		} else if !t.admit(&r.Member, r.marked) {
+			continue
+		}
+		updates = append(updates, wire.Update{Member: r.Member})
 	}
-	if _, known := t.host.Member(r.node); !known && state != wire.Alive {
-		return wire.Update{}, false
-	}
-	m, ok := t.member(r)
-	m.State = state
-	return wire.Update{Member: m}, ok
+	return updates
 }
 
 func (t *Transport) knows(name string) bool {
@@ -55,6 +72,9 @@ func (t *Transport) knows(name string) bool {
 
 // localState returns the state of the user, if there is one.
 func (t *Transport) localState(join bool) []byte {
+	if f := t.cfg.Callbacks.LocalState; f != nil {
+		return f(join)
+	}
 	if t.host.LocalState == nil {
 		return nil
 	}
@@ -83,15 +103,15 @@ func (t *Transport) appendTable(updates []wire.Update, join bool, state []byte) 
 
 // checkMerge asks the user whether the members in a table may join.
 func (t *Transport) checkMerge(all *table, join bool) error {
-	if err := t.checkVersions(all.updates); err != nil {
+	if err := t.checkVersions(all.rows); err != nil {
 		return err
 	}
 	if !join || t.cfg.Callbacks.Merge == nil {
 		return nil
 	}
 	var peers []Peer
-	for i := range all.updates {
-		if p, err := t.peer(&all.updates[i].Member); err == nil {
+	for i := range all.rows {
+		if p, err := t.peer(&all.rows[i].Member); err == nil {
 			peers = append(peers, p)
 		}
 	}
@@ -103,10 +123,10 @@ func (t *Transport) checkMerge(all *table, join bool) error {
 
 // checkVersions returns an error if a live member speaks a version that others do
 // not understand, for either half of the versions.
-func (t *Transport) checkVersions(updates []wire.Update) error {
+func (t *Transport) checkVersions(rows []row) error {
 	members := []string{t.versions}
-	for i := range updates {
-		if u := &updates[i]; u.State == wire.Alive && len(u.Token) >= versionBytes {
+	for i := range rows {
+		if u := &rows[i]; u.State == wire.Alive {
 			members = append(members, u.Token[:versionBytes])
 		}
 	}
@@ -126,7 +146,11 @@ func (t *Transport) checkVersions(updates []wire.Update) error {
 }
 
 func (t *Transport) mergeState(from string, state []byte, join bool) {
-	if len(state) > 0 && t.host.MergeState != nil {
+	switch {
+	case len(state) == 0:
+	case t.cfg.Callbacks.MergeState != nil:
+		t.cfg.Callbacks.MergeState(state, join)
+	case t.host.MergeState != nil:
 		t.host.MergeState(from, state, join)
 	}
 }

@@ -42,6 +42,7 @@ type Transport struct {
 	packet  []byte
 	waiting []translated
 	users   [][]byte // the messages of users in the packet
+	budget  int      // the number of bytes that the packet may still decompress to
 }
 
 // translated is a packet for the node.
@@ -83,8 +84,8 @@ func over(s Sockets, cfg Config) (*Transport, error) {
 	t := &Transport{
 		cfg: cfg, sockets: s,
 		versions: string([]byte{leastProtocol, greatestProtocol, cfg.ProtocolVersion}) + string(cfg.DelegateVersions[:]),
-		envelope: envelope.New("", nil), packet: make([]byte, maxPacketBytes),
-		kin: kin{born: time.Now()},
+		envelope: envelope.New("", nil),
+		kin:      kin{born: time.Now()},
 	}
 	t.kin.foreignAt.Store(-int64(maxQuiet))
 	return t, t.SetKeys(cfg.Keys...)
@@ -114,12 +115,12 @@ func (t *Transport) ReadPacket(p []byte) (n int, from string, err error) {
 	t.reading.Lock()
 	defer t.reading.Unlock()
 	for len(t.waiting) == 0 {
-		n, from, err := t.sockets.ReadPacket(t.packet)
+		packet, from, err := t.nextPacket()
 		if err != nil {
 			return 0, "", err
 		}
 		t.waiting = t.waiting[:0]
-		if err := t.receive(t.packet[:n], from); err != nil {
+		if err := t.receive(packet, from); err != nil {
 			t.waiting = append(t.waiting, translated{malformed, from})
 		}
 	}
@@ -127,6 +128,23 @@ func (t *Transport) ReadPacket(p []byte) (n int, from string, err error) {
 	t.waiting[0] = translated{}
 	t.waiting = t.waiting[1:]
 	return copy(p, next.data), next.from, nil
+}
+
+// nextPacket returns the next packet, which is valid until the next call.
+func (t *Transport) nextPacket() (packet []byte, from string, err error) {
+	if s, ok := t.sockets.(interface {
+		NextPacket() ([]byte, string, error)
+	}); ok {
+		return s.NextPacket()
+	}
+	if t.packet == nil {
+		t.packet = make([]byte, maxPacketBytes)
+	}
+	n, from, err := t.sockets.ReadPacket(t.packet)
+	if err != nil {
+		return nil, "", err
+	}
+	return t.packet[:n], from, nil
 }
 
 // malformed is the packet that the node gets in place of one that cannot be
@@ -145,7 +163,7 @@ func (t *Transport) deliver(m *wire.Message, from string) error {
 
 // seal appends a message as another swim node would send it.
 func (t *Transport) seal(b []byte, m *wire.Message) ([]byte, error) {
-	plain, err := t.codec.Append(nil, m)
+	plain, err := t.codec.Append(make([]byte, 0, probeBytes), m)
 	if err != nil {
 		return nil, err
 	}
@@ -169,12 +187,16 @@ func unsupported(m *wire.Message) error {
 // its request, and neither its sender nor what it is about.
 type requests struct {
 	mu     sync.Mutex
-	latest [maxRequests]request
+	latest []request // by number, modulo the length
 }
 
-// maxRequests is the maximum number of requests without a response. The node
-// numbers them one after another, so a new one takes the place of the oldest.
-const maxRequests = 1024
+// The node numbers its requests one after another, so a new one takes the place
+// of the oldest. The number of places doubles from minRequests up to maxRequests
+// while that one is younger than requestTime.
+const (
+	minRequests, maxRequests = 64, 1024
+	requestTime              = 30 * time.Second
+)
 
 // request is a ping, a request to relays for one, or both.
 type request struct {
@@ -182,6 +204,7 @@ type request struct {
 	kind   uint8
 	target string // "" if the name of the receiver is not known
 	to     string // the address of the target, if it was pinged directly
+	sent   time.Time
 }
 
 // add adds a request. A request to relays has the number of the ping before it.
@@ -189,17 +212,35 @@ func (r *requests) add(q request) {
 	q.target = strings.Clone(q.target) // it refers to the packet
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	at := &r.latest[q.seq%maxRequests]
+	q.sent = time.Now()
+	at := r.place(q.seq)
+	for at.seq != q.seq && q.sent.Sub(at.sent) < requestTime && len(r.latest) < maxRequests {
+		old := r.latest
+		r.latest = make([]request, 2*len(old))
+		for _, o := range old {
+			if o.kind != 0 {
+				*r.place(o.seq) = o
+			}
+		}
+		at = r.place(q.seq)
+	}
 	if at.kind != 0 && at.seq == q.seq && q.to == "" {
 		q.to = at.to
 	}
 	*at = q
 }
 
+func (r *requests) place(seq uint32) *request {
+	if r.latest == nil {
+		r.latest = make([]request, minRequests)
+	}
+	return &r.latest[seq%uint32(len(r.latest))]
+}
+
 func (r *requests) find(seq uint32) (request, bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	q := r.latest[seq%maxRequests]
+	q := *r.place(seq)
 	return q, q.kind != 0 && q.seq == seq
 }
 

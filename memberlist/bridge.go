@@ -1,6 +1,7 @@
 package memberlist
 
 import (
+	"bytes"
 	"context"
 	"crypto/rand"
 	"net/netip"
@@ -18,7 +19,10 @@ type bridge struct {
 	m *Memberlist
 }
 
-func (b *bridge) NotifyStart(n *swim.Node) { b.m.node = n }
+func (b *bridge) NotifyStart(n *swim.Node) {
+	b.m.node = n
+	close(b.m.started)
+}
 
 func (b *bridge) NotifyEvent(e swim.Event) {
 	events := b.m.config.Events
@@ -40,7 +44,8 @@ func (b *bridge) NotifyEvent(e swim.Event) {
 }
 
 func (b *bridge) NotifyMessage(from swim.Member, payload []byte) {
-	if from.Name == b.m.config.Name && b.m.passBarrier(string(payload)) {
+	if from.Name == b.m.config.Name && bytes.HasPrefix(payload, barrierPrefix) {
+		b.m.passBarrier(string(payload))
 		return
 	}
 	if d := b.m.config.Delegate; d != nil {
@@ -48,16 +53,27 @@ func (b *bridge) NotifyMessage(from swim.Member, payload []byte) {
 	}
 }
 
-func (b *bridge) LocalState(join bool) []byte {
-	if d := b.m.config.Delegate; d != nil {
+// The next three run in the goroutines of streams, as in the original. So a slow
+// one delays no other, and no queue can overflow.
+
+func (m *Memberlist) localState(join bool) []byte {
+	if d := m.config.Delegate; d != nil {
 		return d.LocalState(join)
 	}
 	return nil
 }
 
-func (b *bridge) MergeState(_ swim.Member, state []byte, join bool) {
-	if d := b.m.config.Delegate; d != nil {
+func (m *Memberlist) mergeState(state []byte, join bool) {
+	if d := m.config.Delegate; d != nil {
+		m.awaitEvents()
 		d.MergeRemoteState(state, join)
+	}
+}
+
+func (m *Memberlist) streamMessage(payload []byte) {
+	if d := m.config.Delegate; d != nil {
+		m.awaitEvents()
+		d.NotifyMsg(payload)
 	}
 }
 
@@ -84,6 +100,7 @@ func (m *Memberlist) nodeOf(member swim.Member) *Node {
 func (m *Memberlist) callbacks() interop.Callbacks {
 	c := m.config
 	return interop.Callbacks{
+		LocalState: m.localState, MergeState: m.mergeState, Message: m.streamMessage,
 		Claim: m.metrics.claim,
 		List:  func(bytes int) { m.metrics.set(bytes, nil, "size", "local") },
 		Alive: func(p interop.Peer) error {
@@ -128,32 +145,36 @@ func (m *Memberlist) callbacks() interop.Callbacks {
 // made within a callback waits in vain.
 const barrierTime = time.Second
 
+// barrierPrefix marks the messages of awaitEvents, also those that arrive after
+// it has given up.
+var barrierPrefix = []byte(rand.Text())
+
 // awaitEvents waits until the callbacks for everything that has happened by now
 // have returned. Programs rely on that after Create, Join and Leave. A message of
 // this node to itself is delivered after them.
 func (m *Memberlist) awaitEvents() {
+	<-m.started
 	ctx, cancel := context.WithTimeout(context.Background(), barrierTime)
 	defer cancel()
-	key, passed := rand.Text(), make(chan struct{})
+	key, passed := string(barrierPrefix)+rand.Text(), make(chan struct{})
 	m.mu.Lock()
 	m.barriers[key] = passed
 	m.mu.Unlock()
 	if m.node.SendPacket(ctx, m.config.Name, []byte(key)) == nil {
 		select {
 		case <-passed:
+		case <-m.stop:
 		case <-ctx.Done():
 		}
 	}
 	m.passBarrier(key)
 }
 
-func (m *Memberlist) passBarrier(key string) bool {
+func (m *Memberlist) passBarrier(key string) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	passed, ok := m.barriers[key]
-	if ok {
+	if passed, ok := m.barriers[key]; ok {
 		close(passed)
 		delete(m.barriers, key)
 	}
-	return ok
 }

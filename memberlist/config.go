@@ -6,6 +6,7 @@ import (
 	"log"
 	"net"
 	"os"
+	"strings"
 	"time"
 
 	"github.com/hashicorp/go-metrics"
@@ -64,7 +65,8 @@ type Config struct {
 	// with another member. 0 turns them off.
 	PushPullInterval time.Duration
 	// ProbeInterval is the time between two probes, and ProbeTimeout that until
-	// one is repeated through other members.
+	// one is repeated through other members. An interval of 0, which turns
+	// probes off in the original, means the maximum of one hour.
 	ProbeInterval time.Duration
 	ProbeTimeout  time.Duration
 	// DisableTcpPings and DisableTcpPingsForNode have no effect: a probe goes
@@ -201,7 +203,7 @@ func ParseCIDRs(v []string) ([]net.IPNet, error) {
 	networks := []net.IPNet{}
 	var problems problems
 	for _, text := range v {
-		_, n, err := net.ParseCIDR(text)
+		_, n, err := net.ParseCIDR(strings.TrimSpace(text))
 		if err != nil {
 			problems = append(problems, fmt.Errorf("invalid cidr: %s", text))
 			continue

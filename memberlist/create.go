@@ -23,7 +23,7 @@ func Create(conf *Config) (*Memberlist, error) {
 	}
 	m := &Memberlist{
 		config: conf, metrics: meter{conf.MetricLabels},
-		stop: make(chan struct{}), barriers: make(map[string]chan struct{}),
+		started: make(chan struct{}), stop: make(chan struct{}), barriers: make(map[string]chan struct{}),
 	}
 	m.log = conf.logger()
 	conf.warn(m.log)
@@ -32,6 +32,7 @@ func Create(conf *Config) (*Memberlist, error) {
 		return nil, err
 	}
 	if err := m.start(s, long); err != nil {
+		conf.Keyring.release(m)
 		_ = s.Close()
 		return nil, err
 	}
@@ -118,6 +119,9 @@ func (m *Memberlist) open() (s *sockets, long bool, err error) {
 		t = n
 	}
 	ip, port, err := t.FinalAdvertiseAddr(c.AdvertiseAddr, c.AdvertisePort)
+	if err == nil && (ip.To16() == nil || port != int(uint16(port))) {
+		err = fmt.Errorf("%v with the port %d is invalid", ip, port)
+	}
 	if err != nil {
 		_ = t.Shutdown()
 		return nil, false, fmt.Errorf("failed to get final advertise address: %w", err)
@@ -128,10 +132,15 @@ func (m *Memberlist) open() (s *sockets, long bool, err error) {
 	}
 	return &sockets{
 		NodeAwareTransport: aware, addr: net.JoinHostPort(ip.String(), strconv.Itoa(port)),
-		timeout: c.TCPTimeout, metrics: m.metrics, joined: make(map[string]string), closed: make(chan struct{}),
+		timeout: c.TCPTimeout, metrics: m.metrics, closed: make(chan struct{}),
+		writes: make(chan struct{}, maxWrites), writeTime: max(c.ProbeTimeout/10, 10*time.Millisecond),
 		nameAt: func(addr string) string { return m.wire.NameAt(addr) },
 	}, len(ip) == net.IPv6len && ip.To4() != nil, nil
 }
+
+// maxStreams is the maximum number of streams that are served at a time. Each
+// call of SendReliable has one, and its sender does not learn of a rejection.
+const maxStreams = 1024
 
 // start starts the node of swim.
 func (m *Memberlist) start(s *sockets, long bool) (err error) {
@@ -151,7 +160,7 @@ func (m *Memberlist) start(s *sockets, long bool) (err error) {
 		return err
 	}
 	if c.Keyring != nil {
-		c.Keyring.use(func(keys [][]byte) {
+		c.Keyring.use(m, func(keys [][]byte) {
 			if err := m.wire.SetKeys(keys...); err != nil {
 				m.log.Printf("[ERR] memberlist: the keys were not changed: %v", err)
 			}
@@ -166,7 +175,8 @@ func (m *Memberlist) start(s *sockets, long bool) (err error) {
 		Name: c.Name, Transport: m.wire, Meta: meta, Delegate: &bridge{m: m}, Logger: logger{m.log},
 		Timing: c.timing(),
 		Limits: swim.Limits{
-			PacketBytes: min(max(c.UDPBufferSize, 1400), maxDatagramBytes/2), StreamTimeout: max(c.TCPTimeout, joinTime),
+			PacketBytes:   min(max(c.UDPBufferSize, 1400), maxDatagramBytes/2),
+			StreamTimeout: min(max(c.TCPTimeout, joinTime), time.Hour), Streams: maxStreams,
 			MemberRate: -1, SourceRate: -1, StreamRate: -1, // there are no limits in memberlist, and its programs send bursts
 		},
 	})
@@ -200,17 +210,20 @@ func (m *Memberlist) meta() (string, error) {
 
 // timing returns the pace of the node.
 func (c *Config) timing() swim.Timing {
-	orOff := func(d time.Duration) time.Duration {
+	orOff := func(d, most time.Duration) time.Duration {
 		if d <= 0 {
 			return -1
 		}
-		return d
+		return min(max(d, time.Millisecond), most)
 	}
-	interval := max(c.ProbeInterval, 2*time.Millisecond)
+	interval := time.Hour
+	if c.ProbeInterval > 0 {
+		interval = min(max(c.ProbeInterval, 2*time.Millisecond), interval)
+	}
 	return swim.Timing{
 		ProbeInterval: interval, ProbeTimeout: min(max(c.ProbeTimeout, time.Millisecond), interval-time.Millisecond),
 		IndirectProbes: max(min(c.IndirectChecks, 16), 1), RetransmitMult: min(max(c.RetransmitMult, 1), 100),
-		GossipInterval: orOff(c.GossipInterval), GossipFanout: min(max(c.GossipNodes, 1), 100),
-		SyncInterval: orOff(c.PushPullInterval), SeedInterval: -1,
+		GossipInterval: orOff(c.GossipInterval, time.Hour), GossipFanout: min(max(c.GossipNodes, 1), 100),
+		SyncInterval: orOff(c.PushPullInterval, 24*time.Hour), SeedInterval: -1,
 	}
 }

@@ -3,7 +3,7 @@ package memberlist
 import "time"
 
 // Delegate adds the messages and the state of a program to the protocol. Its
-// methods must not block for long.
+// methods are called concurrently, and must not block for long.
 type Delegate interface {
 	// NodeMeta returns the metadata of this node, of at most limit bytes. It is
 	// called by Create and UpdateNode.

@@ -12,8 +12,12 @@
 //     they take as long as there. Otherwise they are detected sooner.
 //   - A node that has left cannot join again. Create a new one.
 //   - [Memberlist.Leave] after Shutdown returns an error instead of a panic.
-//   - Callbacks of [EventDelegate] and [Delegate] come from one goroutine, except
-//     GetBroadcasts, NodeMeta, and the checks of [AliveDelegate] and [MergeDelegate].
+//     A timeout of Leave or [Memberlist.UpdateNode] is no error.
+//   - Events, pings and the messages in packets are delivered by one goroutine.
+//     Changes of a member that happen while it is busy are merged into one.
+//   - Each [Node] is a copy. It does not follow later changes of the member.
+//   - A name has at most 255 bytes of UTF-8 without control characters.
+//   - The name of a failed member is free at once for another address.
 //   - The Node that NotifyLeave gets has the State StateDead or StateLeft.
 //     Memberlist leaves it StateAlive.
 //   - Some fields of Config have no effect. Their comments say so, and [Create]

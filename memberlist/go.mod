@@ -3,7 +3,7 @@ module github.com/swim-go/swim/memberlist
 go 1.26.0
 
 require (
-	github.com/hashicorp/go-metrics v0.7.0
+	github.com/hashicorp/go-metrics v0.6.1
 	github.com/hashicorp/go-sockaddr v1.0.7
 	github.com/swim-go/swim v0.1.0 // the first release with interop
 )

@@ -3,6 +3,7 @@ package memberlist
 import (
 	"bytes"
 	"cmp"
+	"context"
 	"math/rand/v2"
 	"slices"
 	"sync"
@@ -16,7 +17,7 @@ func (m *Memberlist) gossip() {
 	if m.config.Delegate == nil {
 		return
 	}
-	ticker := time.NewTicker(cmp.Or(max(m.config.GossipInterval, 0), max(m.config.ProbeInterval, time.Millisecond)))
+	ticker := time.NewTicker(cmp.Or(max(m.config.GossipInterval, 0), m.config.timing().ProbeInterval))
 	defer ticker.Stop()
 	for {
 		select {
@@ -32,27 +33,77 @@ func (m *Memberlist) gossip() {
 // false if there was nothing to send.
 func (m *Memberlist) sendBroadcasts() bool {
 	defer m.metrics.since(time.Now(), "gossip")
-	members := m.node.Members()
-	rand.Shuffle(len(members), func(i, j int) { members[i], members[j] = members[j], members[i] })
-	sent := 0
-	for _, to := range members {
-		if to.Name == m.config.Name {
-			continue
+	if m.alone() {
+		return false
+	}
+	messages := m.config.Delegate.GetBroadcasts(interop.PayloadOverhead, m.wire.Room())
+	if len(messages) == 0 {
+		return false
+	}
+	for i, to := range m.pick() {
+		if i > 0 {
+			messages = m.config.Delegate.GetBroadcasts(interop.PayloadOverhead, m.wire.Room())
 		}
-		if sent == max(m.config.GossipNodes, 1) {
-			break
-		}
-		messages := m.config.Delegate.GetBroadcasts(interop.PayloadOverhead, m.wire.Room())
 		if len(messages) == 0 {
-			return sent > 0
+			break
 		}
 		m.last.add(messages)
 		if err := m.wire.Gossip(to.Addr, messages...); err != nil {
 			m.log.Printf("[ERR] memberlist: Failed to send gossip to %s: %v", to.Addr, err)
 		}
-		sent++
 	}
-	return sent > 0
+	return true
+}
+
+// alone reports whether no other member takes part.
+func (m *Memberlist) alone() bool {
+	for member := range m.node.All() {
+		if member.Name != m.config.Name {
+			return false
+		}
+	}
+	return true
+}
+
+// pick returns up to GossipNodes other members at random.
+func (m *Memberlist) pick() (picked []Address) {
+	seen := 0
+	for member := range m.node.All() {
+		if member.Name == m.config.Name {
+			continue
+		}
+		seen++
+		a, i := Address{member.Addr, member.Name}, rand.IntN(seen)
+		if seen <= max(m.config.GossipNodes, 1) {
+			picked = append(picked, a)
+			picked[seen-1] = picked[i]
+		}
+		if i < len(picked) {
+			picked[i] = a
+		}
+	}
+	return picked
+}
+
+// announce sends the metadata of this node to some members. A ping follows it, and
+// its ack shows that the member has read that far.
+func (m *Memberlist) announce(ctx context.Context) {
+	members := m.pick()
+	done := make(chan struct{}, len(members))
+	for _, to := range members {
+		go func() {
+			if m.wire.Announce(to.Addr) == nil {
+				_, _, _ = m.wire.Ping(ctx, to.Name, to.Addr)
+			}
+			done <- struct{}{}
+		}()
+	}
+	for range members {
+		select {
+		case <-done:
+		case <-ctx.Done():
+		}
+	}
 }
 
 // maxLastRounds is the maximum number of rounds of gossip before this node leaves.

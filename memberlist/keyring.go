@@ -12,7 +12,7 @@ import (
 type Keyring struct {
 	mu    sync.Mutex
 	keys  [][]byte
-	users []func(keys [][]byte) // called after each change
+	users map[*Memberlist]func(keys [][]byte) // called after each change
 }
 
 // ValidateKey returns an error if a key does not have 16, 24 or 32 bytes.
@@ -114,10 +114,23 @@ func (k *Keyring) change(f func() error) error {
 	return nil
 }
 
-// use calls f with the keys, now and after each change.
-func (k *Keyring) use(f func(keys [][]byte)) {
+// use calls f with the keys, now and after each change until release.
+func (k *Keyring) use(m *Memberlist, f func(keys [][]byte)) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	k.users = append(k.users, f)
+	if k.users == nil {
+		k.users = make(map[*Memberlist]func([][]byte))
+	}
+	k.users[m] = f
 	f(k.keys)
+}
+
+// release removes a node, since a ring may outlive many. k may be nil.
+func (k *Keyring) release(m *Memberlist) {
+	if k == nil {
+		return
+	}
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	delete(k.users, m)
 }

@@ -27,6 +27,7 @@ type Memberlist struct {
 
 	last       broadcasts
 	background sync.WaitGroup
+	started    chan struct{} // closed when node is set
 	stop       chan struct{}
 	hidden     bool // the AliveDelegate refuses this node itself, which is then no member of its own list
 
@@ -72,7 +73,7 @@ func (m *Memberlist) join(a Address) error {
 	if a.Addr == m.sockets.addr {
 		return nil
 	}
-	defer m.sockets.join(a)()
+	defer m.sockets.use(a)()
 	defer m.metrics.since(time.Now(), "pushPullNode")
 	ctx, cancel := context.WithTimeout(context.Background(), max(2*m.config.TCPTimeout, joinTime))
 	defer cancel()
@@ -134,8 +135,9 @@ func (m *Memberlist) NumMembers() (alive int) {
 	return alive
 }
 
-// UpdateNode announces the metadata that the Delegate returns now. It returns at
-// once, whatever the timeout: gossip brings it to the other members.
+// UpdateNode announces the metadata that the Delegate returns now. It returns when
+// some members have received it, or after the timeout or ProbeTimeout. Gossip
+// brings it to the others.
 func (m *Memberlist) UpdateNode(timeout time.Duration) error {
 	meta, err := m.meta()
 	if err != nil {
@@ -144,13 +146,27 @@ func (m *Memberlist) UpdateNode(timeout time.Duration) error {
 	if err := m.node.SetMeta(meta); err != nil {
 		return err
 	}
+	ctx, cancel := bounded(timeout, m.config.timing().ProbeTimeout)
+	defer cancel()
+	m.announce(ctx)
 	m.awaitEvents()
 	return nil
 }
 
+// bounded returns a context that ends after most, or after a shorter timeout. A
+// timeout of 0 is none.
+func bounded(timeout, most time.Duration) (context.Context, context.CancelFunc) {
+	if timeout > 0 {
+		most = min(most, timeout)
+	}
+	return context.WithTimeout(context.Background(), most)
+}
+
 // Leave announces that this node leaves, after the broadcasts that are queued. It
-// returns when other members have confirmed that, or after the timeout. The node
-// responds until Shutdown is called, and cannot join again.
+// returns when other members have confirmed that, or after the timeout or two
+// probe timeouts, at least a second. A missing confirmation is only logged,
+// because the original expects none. The node responds until Shutdown is called,
+// and cannot join again.
 func (m *Memberlist) Leave(timeout time.Duration) error {
 	m.mu.Lock()
 	again, shut := m.left, m.shut
@@ -163,18 +179,15 @@ func (m *Memberlist) Leave(timeout time.Duration) error {
 		return nil
 	}
 	m.sendLast()
-	ctx := context.Background()
-	if timeout > 0 {
-		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeout(ctx, timeout)
-		defer cancel()
-	}
+	ctx, cancel := bounded(timeout, max(2*m.config.ProbeTimeout, time.Second))
+	defer cancel()
 	err := m.node.Leave(ctx)
 	m.awaitEvents()
-	if err != nil {
-		return fmt.Errorf("timeout waiting for leave broadcast: %w", err)
+	if errors.Is(err, swim.ErrUnconfirmed) {
+		m.log.Printf("[WARN] memberlist: departure not confirmed: %v", err)
+		return nil
 	}
-	return nil
+	return err
 }
 
 // Shutdown stops the node. Without a [Memberlist.Leave] before, other members see
@@ -188,9 +201,19 @@ func (m *Memberlist) Shutdown() error {
 		return nil
 	}
 	close(m.stop)
-	err := m.node.Close()
-	m.background.Wait()
-	return err
+	m.config.Keyring.release(m)
+	ended := make(chan struct{})
+	go func() {
+		defer close(ended)
+		_ = m.node.Close()
+		m.background.Wait()
+	}()
+	<-m.sockets.closed
+	select {
+	case <-ended:
+	case <-time.After(barrierTime): // the caller may be a callback, or hold a lock that one needs
+	}
+	return m.sockets.err
 }
 
 // SendBestEffort sends a message in one packet, which may get lost.
@@ -203,13 +226,15 @@ func (m *Memberlist) SendToAddress(a Address, msg []byte) error {
 	if a.Name == "" && m.config.RequireNodeNames {
 		return errors.New("memberlist: node names are required, but the address has none")
 	}
+	defer m.sockets.use(a)()
 	return m.wire.Gossip(a.Addr, msg)
 }
 
-// SendReliable sends a message of any size over a stream.
+// SendReliable sends a message of up to 20 MiB over a stream.
 func (m *Memberlist) SendReliable(to *Node, msg []byte) error {
-	ctx, cancel := context.WithTimeout(context.Background(), m.config.TCPTimeout)
+	ctx, cancel := context.WithTimeout(context.Background(), max(m.config.TCPTimeout, joinTime))
 	defer cancel()
+	defer m.sockets.use(to.FullAddress())()
 	return m.wire.Send(ctx, to.Address(), msg)
 }
 
@@ -235,6 +260,7 @@ func (m *Memberlist) SendToTCP(to *Node, msg []byte) error { return m.SendReliab
 func (m *Memberlist) Ping(node string, addr net.Addr) (time.Duration, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), m.config.ProbeTimeout)
 	defer cancel()
+	defer m.sockets.use(Address{addr.String(), node})()
 	rtt, _, err := m.wire.Ping(ctx, node, addr.String())
 	if errors.Is(err, context.DeadlineExceeded) {
 		return 0, NoPingResponseError{node}

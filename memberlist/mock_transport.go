@@ -3,6 +3,7 @@ package memberlist
 import (
 	"fmt"
 	"net"
+	"slices"
 	"strconv"
 	"sync"
 	"time"
@@ -29,7 +30,7 @@ func (n *MockNetwork) NewTransport(name string) *MockTransport {
 func (n *MockNetwork) find(a Address) (*MockTransport, error) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	for _, t := range n.transports {
+	for _, t := range slices.Backward(n.transports) { // a restarted node has the last one
 		if a.Name != "" && t.addr.name == a.Name || a.Name == "" && t.addr.addr == a.Addr {
 			return t, nil
 		}

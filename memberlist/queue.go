@@ -67,7 +67,7 @@ func (q *TransmitLimitedQueue) QueueBroadcast(b Broadcast) {
 	switch b := b.(type) {
 	case NamedBroadcast:
 		added.name = b.Name()
-		obsolete = func(old *queuedBroadcast) bool { return old.name == added.name }
+		obsolete = func(old *queuedBroadcast) bool { return added.name != "" && old.name == added.name }
 	case UniqueBroadcast:
 		obsolete = nil
 	default:

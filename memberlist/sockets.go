@@ -3,6 +3,7 @@ package memberlist
 import (
 	"context"
 	"net"
+	"slices"
 	"sync"
 	"time"
 )
@@ -15,8 +16,11 @@ type sockets struct {
 	metrics meter
 	nameAt  func(addr string) string
 
-	mu     sync.Mutex
-	joined map[string]string // the names of addresses to join
+	writes    chan struct{} // has a token for each pending write
+	writeTime time.Duration
+
+	mu    sync.Mutex
+	given []*Address // by the callers of pending calls
 
 	close  sync.Once
 	closed chan struct{}
@@ -28,43 +32,85 @@ func (s *sockets) Addr() string { return s.addr }
 // address returns an address with the name of the node there, if it is known.
 func (s *sockets) address(to string) Address {
 	s.mu.Lock()
-	name := s.joined[to]
-	s.mu.Unlock()
-	if name == "" {
-		name = s.nameAt(to)
+	defer s.mu.Unlock()
+	for _, a := range slices.Backward(s.given) {
+		if a.Addr == to && a.Name != "" {
+			return *a
+		}
 	}
-	return Address{to, name}
+	return Address{to, s.nameAt(to)}
 }
 
-// join notes the name of an address until end is called.
-func (s *sockets) join(a Address) (end func()) {
+// use notes the name of an address until end is called.
+func (s *sockets) use(a Address) (end func()) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.joined[a.Addr] = a.Name
+	s.given = append(s.given, &a)
 	return func() {
 		s.mu.Lock()
 		defer s.mu.Unlock()
-		delete(s.joined, a.Addr)
+		s.given = slices.DeleteFunc(s.given, func(other *Address) bool { return other == &a })
 	}
 }
 
 func (s *sockets) ReadPacket(p []byte) (n int, from string, err error) {
+	packet, from, err := s.NextPacket()
+	return copy(p, packet), from, err
+}
+
+func (s *sockets) NextPacket() (p []byte, from string, err error) {
 	select {
-	case packet, ok := <-s.PacketCh():
-		if !ok {
-			return 0, "", net.ErrClosed
+	case packet := <-s.PacketCh():
+		if packet == nil {
+			return nil, "", net.ErrClosed
 		}
 		s.metrics.count(len(packet.Buf), "udp", "received")
-		return copy(p, packet.Buf), packet.From.String(), nil
+		return packet.Buf, orUnknown(packet.From).String(), nil
 	case <-s.closed:
-		return 0, "", net.ErrClosed
+		return nil, "", net.ErrClosed
 	}
 }
 
+// orUnknown returns addr, or a placeholder if the transport has given none.
+func orUnknown(addr net.Addr) net.Addr {
+	if addr == nil {
+		return &MockAddress{addr: "unknown"}
+	}
+	return addr
+}
+
+// maxWrites is the maximum number of pending writes. Further ones wait.
+const maxWrites = 256
+
+// WritePacket sends p, which the caller does not use again. A write that takes
+// longer than writeTime goes on in the background. The node has one writer, so a
+// transport that dials a vanished host would otherwise delay all acks and probes.
 func (s *sockets) WritePacket(p []byte, to string) error {
 	s.metrics.count(len(p), "udp", "sent")
-	_, err := s.WriteToAddress(p, s.address(to))
-	return err
+	a := s.address(to)
+	if _, prompt := s.NodeAwareTransport.(*NetTransport); prompt {
+		_, err := s.WriteToAddress(p, a)
+		return err
+	}
+	select {
+	case s.writes <- struct{}{}:
+	case <-s.closed:
+		return net.ErrClosed
+	}
+	written := make(chan error, 1)
+	go func() {
+		_, err := s.WriteToAddress(p, a)
+		<-s.writes
+		written <- err
+	}()
+	timer := time.NewTimer(s.writeTime)
+	defer timer.Stop()
+	select {
+	case err := <-written:
+		return err
+	case <-timer.C:
+		return nil
+	}
 }
 
 func (s *sockets) DialStream(ctx context.Context, to string) (net.Conn, error) {
@@ -72,12 +118,29 @@ func (s *sockets) DialStream(ctx context.Context, to string) (net.Conn, error) {
 	if end, ok := ctx.Deadline(); ok {
 		timeout = min(timeout, time.Until(end))
 	}
-	conn, err := s.DialAddressTimeout(s.address(to), timeout)
-	if err != nil {
+	// A Transport cannot cancel a dial, and Shutdown must not wait for one.
+	opened, failed, a := make(chan net.Conn), make(chan error, 1), s.address(to)
+	go func() {
+		conn, err := s.DialAddressTimeout(a, timeout)
+		if err != nil {
+			failed <- err
+			return
+		}
+		select {
+		case opened <- conn:
+		case <-ctx.Done():
+			_ = conn.Close()
+		}
+	}()
+	select {
+	case conn := <-opened:
+		s.metrics.count(1, "tcp", "connect")
+		return &countedConn{conn, s.metrics}, nil
+	case err := <-failed:
 		return nil, err
+	case <-ctx.Done():
+		return nil, ctx.Err()
 	}
-	s.metrics.count(1, "tcp", "connect")
-	return &countedConn{conn, s.metrics}, nil
 }
 
 func (s *sockets) AcceptStream() (net.Conn, error) {
@@ -95,10 +158,32 @@ func (s *sockets) AcceptStream() (net.Conn, error) {
 
 func (s *sockets) Close() error {
 	s.close.Do(func() {
-		close(s.closed)
+		defer close(s.closed)
+		go s.drain(s.PacketCh(), s.StreamCh())
 		s.err = s.Shutdown()
 	})
 	return s.err
+}
+
+// drain drops packets and streams until the transport has ended. Its Shutdown may
+// wait for goroutines that send to its channels.
+func (s *sockets) drain(packets <-chan *Packet, streams <-chan net.Conn) {
+	for {
+		select {
+		case p := <-packets:
+			if p == nil {
+				packets = nil
+			}
+		case conn := <-streams:
+			if conn == nil {
+				streams = nil
+			} else {
+				_ = conn.Close()
+			}
+		case <-s.closed:
+			return
+		}
+	}
 }
 
 // countedConn counts the bytes that are sent.
@@ -106,6 +191,8 @@ type countedConn struct {
 	net.Conn
 	metrics meter
 }
+
+func (c *countedConn) RemoteAddr() net.Addr { return orUnknown(c.Conn.RemoteAddr()) }
 
 func (c *countedConn) Write(p []byte) (int, error) {
 	c.metrics.count(len(p), "tcp", "sent")

@@ -1,0 +1,258 @@
+package memberlist_test
+
+import (
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/swim-go/swim/memberlist"
+)
+
+func TestUpdateNodeReturnsWhenTheUpdateIsSent(t *testing.T) {
+	simulate(t, func(c *cluster) {
+		a, b := c.pair()
+		c.check(a.update("draining"))
+		_ = a.Shutdown()
+		c.await(0, b, "update a draining")
+	})
+}
+
+func TestUpdateNodeReturnsAtOnceAlone(t *testing.T) {
+	simulate(t, func(c *cluster) {
+		a := c.start("a")
+		c.within(0, func() error { return a.update("new") })
+		c.await(0, a, "update a new")
+	})
+}
+
+func TestADepartureIsReportedOnce(t *testing.T) {
+	simulate(t, func(c *cluster) {
+		all := c.grow(3)
+		c.check(all[2].Leave(5 * time.Second))
+		c.check(all[2].Leave(5 * time.Second))
+		time.Sleep(5 * time.Second)
+		_ = all[2].Shutdown()
+		time.Sleep(2 * time.Minute)
+		c.await(0, all[2], "leave c")
+		for _, m := range all[:2] {
+			if got := m.recorded("leave"); !slices.Equal(got, []string{"leave c"}) {
+				c.Errorf("%s has the calls %q", m.config.Name, got)
+			}
+		}
+	})
+}
+
+func TestLeaveSucceedsIfTheOthersHaveJustVanished(t *testing.T) {
+	simulate(t, func(c *cluster) {
+		a, b := c.pair()
+		_ = b.Shutdown()
+		c.within(1500*time.Millisecond, func() error { return a.Leave(5 * time.Second) })
+	})
+}
+
+func TestShutdownDoesNotWaitForADial(t *testing.T) {
+	simulate(t, func(c *cluster) {
+		a, b := c.pair()
+		_ = b.Shutdown()
+		time.Sleep(3 * time.Second)
+		c.within(0, a.Shutdown)
+	})
+}
+
+// A transport may wait for its readers, which wait until their packets are taken.
+func TestShutdownReceivesUntilTheTransportHasEnded(t *testing.T) {
+	simulate(t, func(c *cluster) {
+		a := c.start("a", func(m *member) {
+			m.packets = make(chan *memberlist.Packet)
+			m.stopping = func() {
+				for range 3 {
+					time.Sleep(time.Millisecond)
+					select {
+					case m.packets <- &memberlist.Packet{Buf: []byte{99}, From: m.source}:
+					case <-time.After(time.Minute):
+					}
+				}
+			}
+		})
+		c.within(time.Second, a.Shutdown)
+	})
+}
+
+func TestACallbackCanShutDown(t *testing.T) {
+	for _, call := range []string{"merge b", "alive b", "join b", "state"} {
+		simulate(t, func(c *cluster) {
+			a := c.start("a", on(call, func(m *member) error { return errors.Join(m.Shutdown(), m.record("down")) }))
+			_ = c.start("b").join(a)
+			c.await(2*time.Second, a, "down")
+		})
+	}
+}
+
+func TestARestartAnnouncesItsMetadata(t *testing.T) {
+	for _, meta := range []string{"1", "3"} {
+		simulate(t, func(c *cluster) {
+			a, b := c.pair(func(m *member) { m.meta = "2" })
+			_ = b.Shutdown()
+			c.check(c.start("b", func(m *member) { m.meta = meta }).join(a))
+			c.await(2*time.Second, a, "update b "+meta)
+		})
+	}
+}
+
+func TestARestartAnnouncesItsVersions(t *testing.T) {
+	speaks := func(v uint8) func(*member) {
+		return func(m *member) { m.config.DelegateProtocolMax, m.config.DelegateProtocolVersion = 5, v }
+	}
+	for _, version := range []uint8{1, 3} {
+		simulate(t, func(c *cluster) {
+			a, b := c.pair(speaks(2))
+			_ = b.Shutdown()
+			c.check(c.start("b", speaks(version)).join(a))
+			c.until(2*time.Second, "a sees the version", func() bool { return a.sees("b").DCur == version })
+		})
+	}
+}
+
+func TestRestarts(t *testing.T) {
+	simulate(t, func(c *cluster) {
+		a, b := c.pair()
+		for i := range 12 {
+			if i%2 == 0 {
+				c.check(b.Leave(5 * time.Second))
+			}
+			_ = b.Shutdown()
+			time.Sleep([]time.Duration{0, 3 * time.Second, 20 * time.Second}[i%3])
+			if b = c.start("b"); i < 6 {
+				c.check(b.join(a))
+			} else {
+				c.check(a.join(b))
+			}
+			time.Sleep(3 * time.Second)
+			if a.NumMembers() != 2 || b.NumMembers() != 2 {
+				c.Fatalf("round %d: a knows %v and b %v", i, a.Members(), b.Members())
+			}
+		}
+	})
+}
+
+func TestANameMovesAfterADeparture(t *testing.T) {
+	simulate(t, func(c *cluster) {
+		all := c.grow(3)
+		c.check(all[2].Leave(5 * time.Second))
+		_ = all[2].Shutdown()
+		time.Sleep(5 * time.Second)
+		moved := c.start("x", named("c"))
+		c.check(moved.join(all[0]))
+		c.check(all[1].join(all[0]))
+		time.Sleep(2 * time.Minute)
+		c.never("conflict", all[0], all[1], moved)
+		if n := all[1].sees("c"); n.Address() != moved.addr.String() {
+			c.Errorf("b sees c at %s", n.Address())
+		}
+	})
+}
+
+func TestFailuresAreDetected(t *testing.T) {
+	for _, size := range [][2]int{{2, 1}, {3, 1}, {3, 2}, {5, 1}} {
+		for _, refuses := range []bool{false, true} {
+			t.Run(fmt.Sprintf("%d of %d, refusing %v", size[1], size[0], refuses), func(t *testing.T) {
+				simulate(t, func(c *cluster) {
+					all := c.grow(size[0], func(m *member) { m.refuses = refuses })
+					live := all[size[1]:]
+					for _, m := range all[:size[1]] {
+						_ = m.Shutdown()
+					}
+					c.until(20*time.Second, "the failures are known", func() bool { return live[0].NumMembers() == len(live) })
+					time.Sleep(2 * time.Minute)
+					if got := live[0].recorded("leave"); len(got) != size[1] {
+						c.Errorf("got the calls %q", got)
+					}
+				})
+			})
+		}
+	}
+}
+
+// A transport that dials for each packet waits for a host that has vanished.
+func TestWritesThatHangFailNoOtherMember(t *testing.T) {
+	simulate(t, func(c *cluster) {
+		all := c.grow(4, func(m *member) { m.hangs = 2 * time.Second })
+		_ = all[3].Shutdown()
+		c.await(time.Minute, all[0], "leave d")
+		time.Sleep(time.Minute)
+		for _, m := range all[:3] {
+			c.never("leave "+m.config.Name, all[:3]...)
+		}
+	})
+}
+
+func TestAPartitionHeals(t *testing.T) {
+	simulate(t, func(c *cluster) {
+		all := c.grow(4)
+		all[3].down.Store(true)
+		c.await(30*time.Second, all[0], "leave d")
+		all[3].down.Store(false)
+		c.until(2*time.Minute, "all see all", func() bool { return all[0].NumMembers() == 4 && all[3].NumMembers() == 4 })
+	})
+}
+
+func TestAProbeIntervalOfZeroTurnsProbesOff(t *testing.T) {
+	simulate(t, func(c *cluster) {
+		a, b := c.pair(func(m *member) { m.config.ProbeInterval = 0 })
+		_ = b.Shutdown()
+		time.Sleep(10 * time.Second)
+		c.never("leave", a)
+		if n := a.writes.Load(); n > 50 {
+			c.Errorf("%d packets were sent", n)
+		}
+	})
+}
+
+func TestExtremeSettingsAreValid(t *testing.T) {
+	simulate(t, func(c *cluster) {
+		c.pair(func(m *member) {
+			m.config.ProbeInterval, m.config.PushPullInterval = 24*time.Hour, 1000*time.Hour
+			m.config.GossipInterval, m.config.TCPTimeout = 2*time.Hour, 2*time.Hour
+			m.config.Name, m.meta = strings.Repeat(m.config.Name, 128), noise(memberlist.MetaMaxSize)
+		})
+	})
+}
+
+// Members a and b stay, while the others leave, crash, restart and change.
+func TestChurnConverges(t *testing.T) {
+	simulate(t, func(c *cluster) {
+		all, random := c.grow(6), rand.New(rand.NewPCG(rand.Uint64(), 2))
+		for range 30 {
+			i, meta := 2+random.IntN(4), fmt.Sprint(random.IntN(1000))
+			switch m, step := all[i], random.IntN(3); {
+			case m.down.Load():
+				all[i] = c.start(m.config.Name, func(m *member) { m.meta = meta })
+				c.check(all[i].join(all[step%2]))
+			case step == 0:
+				c.check(m.update(meta))
+			case step == 1:
+				_ = m.Leave(5 * time.Second)
+				fallthrough
+			default:
+				_ = m.Shutdown()
+			}
+			time.Sleep(10 * time.Millisecond << random.IntN(11))
+		}
+		live := slices.DeleteFunc(slices.Clone(all), func(m *member) bool { return m.down.Load() })
+		for _, m := range live {
+			for _, other := range all {
+				c.until(5*time.Minute, m.config.Name+" is right about "+other.config.Name, func() bool {
+					n := m.sees(other.config.Name)
+					return (n.Name == "") == other.down.Load() && (n.Name == "" || string(n.Meta) == other.meta)
+				})
+			}
+		}
+		c.never("leave a", live...)
+		c.never("leave b", live...)
+		c.never("conflict", live...)
+	})
+}

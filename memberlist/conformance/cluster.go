@@ -33,8 +33,9 @@ type member struct {
 	ended      chan struct{}
 }
 
-// patience is the maximum time for a change to reach all members.
-const patience = 90 * time.Second
+// patience is the maximum time for a change to reach all members. If gossip misses
+// one, it takes some exchanges of lists, which are 30 s apart.
+const patience = 3 * time.Minute
 
 // newCluster compiles a member over each implementation.
 func newCluster(flags ...string) (*cluster, error) {
@@ -226,6 +227,11 @@ func (c *cluster) grow(n int, choose func(i int) implementation) error {
 	return nil
 }
 
-func hostOf(i int) string { return fmt.Sprintf("127.10.0.%d:7946", i+1) }
+// hostOf returns the address of a member. It contains the process ID and not the
+// default port, so that other runs and programs on this host do not have it.
+func hostOf(i int) string {
+	pid := os.Getpid()
+	return fmt.Sprintf("127.%d.%d.%d:%d", 128+pid>>8&127, pid&255, i+1, 18000+pid>>15)
+}
 
 func alternate(i int) implementation { return both[i%2] }

@@ -23,27 +23,50 @@ func mixed(o options) error {
 		return err
 	}
 	all := c.live()
-	var killed []string
+	var gone []string
+	// Departures come first: memberlist spends a part of its gossip on failed
+	// members, so it would miss live ones more often.
+	for _, m := range all[n-8 : n-4] {
+		if err := c.leave(m); err != nil {
+			return err
+		}
+		gone = append(gone, m.name)
+	}
 	for _, m := range all[n-4:] {
-		killed = append(killed, m.name)
+		if err := c.check(gone...); err != nil {
+			return err
+		}
+		gone = append(gone, m.name)
 		began := time.Now()
 		m.kill()
 		if err := c.all("member-failed", m, began); err != nil {
 			return err
 		}
 	}
-	for _, m := range all[n-8 : n-4] {
-		began := time.Now()
-		m.tell("leave")
-		if err := c.all("member-leave", m, began); err != nil {
-			return err
-		}
-		// Until then it may miss the announcements of others, as it is no member.
-		if err := await(m.name+" ends", m.hasEnded); err != nil {
-			return err
+	return c.check(gone...)
+}
+
+// leave makes a member leave, and waits until all know that. Serf gossips its
+// intent before the departure. A member that gets the two in the other order
+// reports a failure and then corrects it, which is printed.
+func (c *cluster) leave(m *member) error {
+	for _, other := range c.live() {
+		if other.count("member-failed "+m.name) > 0 {
+			return fmt.Errorf("%s (%s) has reported %s as failed", other.name, other.over.name, m.name)
 		}
 	}
-	return c.check(killed...)
+	began := time.Now()
+	m.tell("leave")
+	if err := c.all("member-leave", m, began); err != nil {
+		return err
+	}
+	for _, other := range c.live() {
+		if other.count("member-failed "+m.name) > 0 {
+			fmt.Printf("    %s (%s) took it for a failure at first\n", other.name, other.over.name)
+		}
+	}
+	// Until then it may miss the announcements of others, as it is no member.
+	return await(m.name+" ends", m.hasEnded)
 }
 
 // rolling replaces each member of an encrypted cluster by one over swim, and back,
@@ -62,11 +85,7 @@ func rolling(o options) error {
 	for _, over := range []implementation{overSwim, original} {
 		for i := range n {
 			m := c.live()[0] // the one that was started first
-			m.tell("leave")
-			if err := await(m.name+" leaves", m.hasEnded); err != nil {
-				return err
-			}
-			if err := c.all("member-leave", m, time.Now()); err != nil {
+			if err := c.leave(m); err != nil {
 				return err
 			}
 			if _, err := c.start(m.name, over, hostOf(i)); err != nil {

@@ -2,6 +2,7 @@
 //
 //	go run . suites -runs 5    the test suites of programs that use it, over both in turn; add
 //	                           path@version for those of other packages
+//	go run . rules             the tests of the folder above, over the original and over clusters of both
 //	go run . mixed -n 20       one cluster of both: joins, kills and departures
 //	go run . rolling           an encrypted cluster is replaced node by node, and back
 //	go run . stall -for 4s     a process is stopped for a while, and nobody else fails
@@ -29,13 +30,13 @@ type options struct {
 }
 
 var commands = map[string]func(options) error{
-	"suites": suites, "release": release,
+	"suites": suites, "rules": rules, "release": release,
 	"mixed": mixed, "rolling": rolling, "stall": stall, "survivor": survivor, "anyaddr": anyAddress, "loss": loss,
 }
 
 func main() {
 	if len(os.Args) < 2 || commands[os.Args[1]] == nil {
-		fmt.Fprintln(os.Stderr, "usage: go run . suites|mixed|rolling|stall|survivor|anyaddr|loss|release [flags]")
+		fmt.Fprintln(os.Stderr, "usage: go run . suites|rules|mixed|rolling|stall|survivor|anyaddr|loss|release [flags]")
 		os.Exit(2)
 	}
 	var o options

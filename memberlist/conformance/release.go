@@ -50,7 +50,7 @@ func release(options) error {
 		}
 		return string(out), err
 	}
-	theirs, ours := "github.com/hashicorp/memberlist", rootModule+"/memberlist@"+version
+	theirs, ours := theirPath, ourPath+"@"+version
 	var outputs []string
 	for _, line := range []string{
 		"go mod init example.org/program && go get " + theirs + "@v0.7.0 && go mod tidy && go build -o before",

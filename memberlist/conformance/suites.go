@@ -126,7 +126,7 @@ func command(dir string, args ...string) (string, error) {
 	c.Stderr = &problems
 	out, err := c.Output()
 	if err != nil {
-		return "", fmt.Errorf("%s: %w\n%s", strings.Join(args, " "), err, problems.Bytes())
+		return "", fmt.Errorf("%s: %w\n%s%s", strings.Join(args, " "), err, out, problems.Bytes())
 	}
 	return string(out), nil
 }

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"errors"
 	"fmt"
 	"go/importer"
 	"go/token"
@@ -9,18 +8,12 @@ import (
 	"io"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"strings"
 	"testing"
 
 	// The suites of these packages run over both implementations.
 	_ "github.com/hashicorp/serf/serf"
 	_ "github.com/prometheus/alertmanager/cluster"
-)
-
-const (
-	theirPath = "github.com/hashicorp/memberlist"
-	ourPath   = "github.com/swim-go/swim/memberlist"
 )
 
 // Programs are compiled with either package, so all that is exported there has to
@@ -62,28 +55,18 @@ func TestBothReturnTheSame(t *testing.T) {
 	}
 }
 
-// Programs rely on the order of callbacks. It is that of one program over both.
-func TestCallbacks(t *testing.T) {
-	dir := t.TempDir()
-	for _, i := range both {
-		if err := build(".", i, "./testdata/program", filepath.Join(dir, i.name), "build"); err != nil {
-			t.Fatal(err)
-		}
-	}
-	const tries = 4 // on a busy machine, either may suspect a member
-	var theirs, ours string
+// The rules run in virtual time, so the speed of the machine does not matter. But
+// the original's gossip can miss a member by chance, and has no seed.
+func TestRules(t *testing.T) {
+	const tries = 3
 	for range tries {
-		var err, err2 error
-		theirs, err = command(dir, "./"+original.name)
-		ours, err2 = command(dir, "./"+overSwim.name)
-		if err := errors.Join(err, err2); err != nil {
-			t.Fatal(err)
-		}
-		if ours == theirs {
+		err := rules(options{runs: 1})
+		if err == nil {
 			return
 		}
+		t.Log(err)
 	}
-	t.Errorf("memberlist:\n%s\nswim:\n%s", theirs, ours)
+	t.Fail()
 }
 
 // describe returns the types of the exported names of a package, and those of

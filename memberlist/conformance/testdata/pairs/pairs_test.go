@@ -1,6 +1,6 @@
 // Package pairs gives the same calls to both implementations, and expects the same
 // results. It needs both, so it is compiled with memberlist.mod, by
-// TestBothBehaveAlike of the folder above.
+// TestBothReturnTheSame of the folder above.
 package pairs
 
 import (

@@ -1,6 +1,6 @@
 // Command program uses memberlist as any program does, and knows nothing of swim.
-// It prints the callbacks of each member in their order. TestCallbacks and the
-// command release of the folder above compile it over both implementations.
+// It prints the callbacks of each member in their order. The command release of
+// the folder above compiles it over both implementations.
 package main
 
 import (

@@ -1,0 +1,71 @@
+package main
+
+import (
+	"bytes"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strconv"
+)
+
+const (
+	theirPath  = "github.com/hashicorp/memberlist"
+	ourPath    = rootModule + "/memberlist"
+	eitherPath = ourPath + "/conformance/testdata/either"
+)
+
+// rules runs the tests of the module memberlist over the original, which shows
+// that they state its behaviour, and over clusters of both.
+func rules(o options) error {
+	dir, err := os.MkdirTemp("", "conformance")
+	if err != nil {
+		return err
+	}
+	defer os.RemoveAll(dir)
+	for _, over := range []struct{ title, path, first string }{
+		{"all members run memberlist", theirPath, ""},
+		{"a, c, ... run memberlist, the others swim", eitherPath, "a"},
+		{"b, d, ... run memberlist, the others swim", eitherPath, "b"},
+	} {
+		files, err := copyRules(dir, over.path)
+		if err != nil {
+			return err
+		}
+		args := []string{"test", "-modfile=" + original.modfile, "-v", "-vet=off", "-count=" + strconv.Itoa(o.runs)}
+		if over.path == eitherPath {
+			args = append(args, "-skip=TestKeysRotate") // a Keyring belongs to one implementation
+		}
+		test := exec.Command("go", append(args, files...)...)
+		test.Env = append(os.Environ(), "ORIGINAL="+over.first)
+		out, err := test.CombinedOutput()
+		if err != nil {
+			return fmt.Errorf("%s: %w\n%s", over.title, err, out)
+		}
+		fmt.Printf("%s: %d tests passed %d times\n", over.title, len(begun.FindAll(out, -1))/max(o.runs, 1), o.runs)
+	}
+	return nil
+}
+
+// copyRules copies the tests that use exported names only, with another import.
+func copyRules(dir, path string) (copies []string, err error) {
+	files, err := filepath.Glob("../*_test.go")
+	if err != nil {
+		return nil, err
+	}
+	for _, file := range files {
+		text, err := os.ReadFile(file)
+		if err != nil {
+			return nil, err
+		}
+		if !bytes.Contains(text, []byte("package memberlist_test\n")) {
+			continue
+		}
+		file = filepath.Join(dir, filepath.Base(file))
+		if err := os.WriteFile(file, bytes.ReplaceAll(text, []byte(ourPath), []byte(path)), 0o600); err != nil {
+			return nil, err
+		}
+		copies = append(copies, file)
+	}
+	return copies, nil
+}

@@ -1,7 +1,11 @@
-// The tests of package memberlist_test use the exported names only, and run in
-// virtual time. Each states a rule that the original follows too: "go run .
-// rules" in the folder conformance runs them over it.
-package memberlist_test
+package memberlist
+
+// The tests with this harness use the exported names only, and run in virtual
+// time. Each states a rule that the original follows too: "go run . rules" in the
+// folder conformance runs them over it.
+//
+// They cannot be in a package memberlist_test. It would import this module by its
+// own path, and "go mod tidy" of a program with the replace line would fail.
 
 import (
 	"fmt"
@@ -18,8 +22,6 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
-
-	"github.com/swim-go/swim/memberlist"
 )
 
 // cluster is a simulated network with its members.
@@ -47,7 +49,7 @@ func simulate(t *testing.T, test func(*cluster)) {
 type host struct {
 	cluster *cluster
 	addr    netip.AddrPort
-	packets chan *memberlist.Packet
+	packets chan *Packet
 	streams chan net.Conn
 
 	source   net.Addr      // of its packets
@@ -64,8 +66,8 @@ type host struct {
 func (h *host) FinalAdvertiseAddr(string, int) (net.IP, int, error) {
 	return h.addr.Addr().AsSlice(), int(h.addr.Port()), nil
 }
-func (h *host) PacketCh() <-chan *memberlist.Packet { return h.packets }
-func (h *host) StreamCh() <-chan net.Conn           { return h.streams }
+func (h *host) PacketCh() <-chan *Packet  { return h.packets }
+func (h *host) StreamCh() <-chan net.Conn { return h.streams }
 
 func (h *host) Shutdown() error {
 	h.down.Store(true)
@@ -75,7 +77,7 @@ func (h *host) Shutdown() error {
 	return nil
 }
 
-func (h *host) find(a memberlist.Address) (to *host, up bool) {
+func (h *host) find(a Address) (to *host, up bool) {
 	h.names.Store(a.Name, true)
 	found, ok := h.cluster.hosts.Load(a.Addr)
 	if !ok {
@@ -86,15 +88,15 @@ func (h *host) find(a memberlist.Address) (to *host, up bool) {
 }
 
 func (h *host) WriteTo(b []byte, addr string) (time.Time, error) {
-	return h.WriteToAddress(b, memberlist.Address{Addr: addr})
+	return h.WriteToAddress(b, Address{Addr: addr})
 }
 
-func (h *host) WriteToAddress(b []byte, a memberlist.Address) (time.Time, error) {
+func (h *host) WriteToAddress(b []byte, a Address) (time.Time, error) {
 	h.writes.Add(1)
 	switch to, up := h.find(a); {
 	case up && !to.deaf.Load():
 		select {
-		case to.packets <- &memberlist.Packet{Buf: b, From: h.source, Timestamp: time.Now()}:
+		case to.packets <- &Packet{Buf: b, From: h.source, Timestamp: time.Now()}:
 		default:
 		}
 	case !up && to.refuses:
@@ -106,10 +108,10 @@ func (h *host) WriteToAddress(b []byte, a memberlist.Address) (time.Time, error)
 }
 
 func (h *host) DialTimeout(addr string, timeout time.Duration) (net.Conn, error) {
-	return h.DialAddressTimeout(memberlist.Address{Addr: addr}, timeout)
+	return h.DialAddressTimeout(Address{Addr: addr}, timeout)
 }
 
-func (h *host) DialAddressTimeout(a memberlist.Address, timeout time.Duration) (net.Conn, error) {
+func (h *host) DialAddressTimeout(a Address, timeout time.Duration) (net.Conn, error) {
 	h.dials.Add(1)
 	switch to, up := h.find(a); {
 	case up:
@@ -141,10 +143,10 @@ func (c pacedConn) Write(p []byte) (written int, err error) {
 
 // member is a node with delegates that record their calls.
 type member struct {
-	*memberlist.Memberlist
+	*Memberlist
 	*host
-	config *memberlist.Config
-	queue  memberlist.TransmitLimitedQueue
+	config *Config
+	queue  TransmitLimitedQueue
 	state  string
 	hook   func(call string) error // called in each callback
 
@@ -156,9 +158,9 @@ type member struct {
 // start starts a member. The first byte of its name gives it its address.
 func (c *cluster) start(name string, options ...func(*member)) *member {
 	c.Helper()
-	m := &member{config: memberlist.DefaultLANConfig(), state: "of " + name, host: &host{
+	m := &member{config: DefaultLANConfig(), state: "of " + name, host: &host{
 		cluster: c, addr: netip.AddrPortFrom(netip.AddrFrom4([4]byte{127, 0, 0, name[0]}), 7946),
-		packets: make(chan *memberlist.Packet, 1024), streams: make(chan net.Conn, 128),
+		packets: make(chan *Packet, 1024), streams: make(chan net.Conn, 128),
 	}}
 	m.source = net.UDPAddrFromAddrPort(m.addr)
 	m.queue.RetransmitMult, m.queue.NumNodes = 1, func() int { return 2 }
@@ -172,7 +174,7 @@ func (c *cluster) start(name string, options ...func(*member)) *member {
 		option(m)
 	}
 	var err error
-	if m.Memberlist, err = memberlist.Create(conf); err != nil {
+	if m.Memberlist, err = Create(conf); err != nil {
 		c.Fatal(err)
 	}
 	c.hosts.Store(m.addr.String(), m.host)
@@ -252,13 +254,13 @@ func (m *member) join(other *member) error {
 	return err
 }
 
-func (m *member) sees(name string) memberlist.Node {
+func (m *member) sees(name string) Node {
 	for _, n := range m.Members() {
 		if n.Name == name {
 			return *n
 		}
 	}
-	return memberlist.Node{}
+	return Node{}
 }
 
 func (m *member) record(words ...string) error {
@@ -296,7 +298,7 @@ func (m *member) LocalState(join bool) []byte {
 	return []byte(m.state)
 }
 
-func (m *member) NotifyMerge(peers []*memberlist.Node) error {
+func (m *member) NotifyMerge(peers []*Node) error {
 	var names []string
 	for _, p := range peers {
 		names = append(names, p.Name)
@@ -308,14 +310,14 @@ func (m *member) NotifyMerge(peers []*memberlist.Node) error {
 func (m *member) GetBroadcasts(each, limit int) [][]byte { return m.queue.GetBroadcasts(each, limit) }
 func (m *member) MergeRemoteState(p []byte, _ bool)      { _ = m.record("state", string(p)) }
 func (m *member) NotifyMsg(p []byte)                     { _ = m.record("message", string(p)) }
-func (m *member) NotifyJoin(n *memberlist.Node)          { _ = m.record("join", n.Name) }
-func (m *member) NotifyLeave(n *memberlist.Node)         { _ = m.record("leave", n.Name) }
-func (m *member) NotifyUpdate(n *memberlist.Node)        { _ = m.record("update", n.Name, string(n.Meta)) }
-func (m *member) NotifyAlive(n *memberlist.Node) error   { return m.record("alive", n.Name) }
-func (m *member) NotifyConflict(_, n *memberlist.Node)   { _ = m.record("conflict", n.Name) }
+func (m *member) NotifyJoin(n *Node)                     { _ = m.record("join", n.Name) }
+func (m *member) NotifyLeave(n *Node)                    { _ = m.record("leave", n.Name) }
+func (m *member) NotifyUpdate(n *Node)                   { _ = m.record("update", n.Name, string(n.Meta)) }
+func (m *member) NotifyAlive(n *Node) error              { return m.record("alive", n.Name) }
+func (m *member) NotifyConflict(_, n *Node)              { _ = m.record("conflict", n.Name) }
 func (m *member) AckPayload() []byte                     { return []byte(m.state) }
 
-func (m *member) NotifyPingComplete(_ *memberlist.Node, _ time.Duration, p []byte) {
+func (m *member) NotifyPingComplete(_ *Node, _ time.Duration, p []byte) {
 	_ = m.record("ping", string(p))
 }
 
@@ -350,6 +352,6 @@ func noSync(m *member) { m.config.PushPullInterval = 0 }
 // text is a Broadcast.
 type text string
 
-func (text) Invalidates(memberlist.Broadcast) bool { return false }
-func (t text) Message() []byte                     { return []byte(t) }
-func (text) Finished()                             {}
+func (text) Invalidates(Broadcast) bool { return false }
+func (t text) Message() []byte          { return []byte(t) }
+func (text) Finished()                  {}

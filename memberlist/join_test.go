@@ -1,12 +1,10 @@
-package memberlist_test
+package memberlist
 
 import (
 	"slices"
 	"sync"
 	"testing"
 	"time"
-
-	"github.com/swim-go/swim/memberlist"
 )
 
 func TestTheCallbacksOfAJoinHaveAnOrder(t *testing.T) {
@@ -50,7 +48,7 @@ func TestTheAliveDelegateKeepsAMemberOut(t *testing.T) {
 
 func TestAllowedNetworksKeepAMemberOut(t *testing.T) {
 	simulate(t, func(c *cluster) {
-		networks, err := memberlist.ParseCIDRs([]string{"127.0.0.97/32", " 127.0.0.98/32 "})
+		networks, err := ParseCIDRs([]string{"127.0.0.97/32", " 127.0.0.98/32 "})
 		c.check(err)
 		a := c.start("a", func(m *member) { m.config.CIDRsAllowed = networks })
 		c.check(c.start("b").join(a))
@@ -179,10 +177,10 @@ func TestKeysRotate(t *testing.T) {
 	simulate(t, func(c *cluster) {
 		first, second := make([]byte, 16), make([]byte, 32)
 		all := c.grow(3, func(m *member) { m.config.SecretKey, m.config.Label = first, "blue" })
-		for _, step := range []func(*memberlist.Keyring) error{
-			func(k *memberlist.Keyring) error { return k.AddKey(second) },
-			func(k *memberlist.Keyring) error { return k.UseKey(second) },
-			func(k *memberlist.Keyring) error { return k.RemoveKey(first) },
+		for _, step := range []func(*Keyring) error{
+			func(k *Keyring) error { return k.AddKey(second) },
+			func(k *Keyring) error { return k.UseKey(second) },
+			func(k *Keyring) error { return k.RemoveKey(first) },
 		} {
 			for _, m := range all {
 				c.check(step(m.config.Keyring))

@@ -1,4 +1,4 @@
-package memberlist_test
+package memberlist
 
 import (
 	"errors"
@@ -8,8 +8,6 @@ import (
 	"strings"
 	"testing"
 	"time"
-
-	"github.com/swim-go/swim/memberlist"
 )
 
 func TestUpdateNodeReturnsWhenTheUpdateIsSent(t *testing.T) {
@@ -67,12 +65,12 @@ func TestShutdownDoesNotWaitForADial(t *testing.T) {
 func TestShutdownReceivesUntilTheTransportHasEnded(t *testing.T) {
 	simulate(t, func(c *cluster) {
 		a := c.start("a", func(m *member) {
-			m.packets = make(chan *memberlist.Packet)
+			m.packets = make(chan *Packet)
 			m.stopping = func() {
 				for range 3 {
 					time.Sleep(time.Millisecond)
 					select {
-					case m.packets <- &memberlist.Packet{Buf: []byte{99}, From: m.source}:
+					case m.packets <- &Packet{Buf: []byte{99}, From: m.source}:
 					case <-time.After(time.Minute):
 					}
 				}
@@ -217,7 +215,7 @@ func TestExtremeSettingsAreValid(t *testing.T) {
 		c.pair(func(m *member) {
 			m.config.ProbeInterval, m.config.PushPullInterval = 24*time.Hour, 1000*time.Hour
 			m.config.GossipInterval, m.config.TCPTimeout = 2*time.Hour, 2*time.Hour
-			m.config.Name, m.meta = strings.Repeat(m.config.Name, 128), noise(memberlist.MetaMaxSize)
+			m.config.Name, m.meta = strings.Repeat(m.config.Name, 128), noise(MetaMaxSize)
 		})
 	})
 }

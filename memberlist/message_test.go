@@ -1,4 +1,4 @@
-package memberlist_test
+package memberlist
 
 import (
 	"errors"
@@ -7,8 +7,6 @@ import (
 	"net"
 	"testing"
 	"time"
-
-	"github.com/swim-go/swim/memberlist"
 )
 
 // noise returns n bytes that do not compress.
@@ -84,7 +82,7 @@ func TestANodeSendsToItself(t *testing.T) {
 func TestTheTransportGetsTheNameOfAReceiver(t *testing.T) {
 	simulate(t, func(c *cluster) {
 		a, to := c.start("a"), *c.start("b").LocalNode()
-		for name, send := range map[string]func(*memberlist.Node, []byte) error{"x": a.SendReliable, "y": a.SendBestEffort} {
+		for name, send := range map[string]func(*Node, []byte) error{"x": a.SendReliable, "y": a.SendBestEffort} {
 			to.Name = name
 			c.check(send(&to, []byte("m")))
 			if _, ok := a.names.Load(name); !ok {
@@ -99,7 +97,7 @@ func TestPing(t *testing.T) {
 		a, b := c.start("a"), c.start("b")
 		_, err := a.Ping("b", b.source)
 		c.check(err)
-		if _, err := a.Ping("x", b.source); !errors.As(err, new(memberlist.NoPingResponseError)) {
+		if _, err := a.Ping("x", b.source); !errors.As(err, new(NoPingResponseError)) {
 			c.Errorf("a ping with another name: %v", err)
 		}
 	})
@@ -142,8 +140,8 @@ type namedText struct {
 func (n namedText) Name() string { return n.name }
 
 func TestABroadcastReplacesThatOfItsName(t *testing.T) {
-	q := memberlist.TransmitLimitedQueue{RetransmitMult: 2, NumNodes: func() int { return 3 }}
-	for _, b := range []memberlist.Broadcast{text("1"), namedText{"2", "x"}, namedText{"3", "x"}, namedText{"4", ""}} {
+	q := TransmitLimitedQueue{RetransmitMult: 2, NumNodes: func() int { return 3 }}
+	for _, b := range []Broadcast{text("1"), namedText{"2", "x"}, namedText{"3", "x"}, namedText{"4", ""}} {
 		q.QueueBroadcast(b)
 	}
 	for _, want := range []string{"[4 3 1]", "[4 3 1]", "[]"} {
@@ -155,11 +153,11 @@ func TestABroadcastReplacesThatOfItsName(t *testing.T) {
 
 func TestAMockTransportReplacesThatOfItsName(t *testing.T) {
 	simulate(t, func(c *cluster) {
-		var network memberlist.MockNetwork
+		var network MockNetwork
 		a := network.NewTransport("a")
 		c.check(network.NewTransport("b").Shutdown())
 		b := network.NewTransport("b")
-		go func() { _, _ = a.WriteToAddress([]byte("m"), memberlist.Address{Name: "b"}) }()
+		go func() { _, _ = a.WriteToAddress([]byte("m"), Address{Name: "b"}) }()
 		select {
 		case <-b.PacketCh():
 		case <-time.After(time.Second):

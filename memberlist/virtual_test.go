@@ -3,6 +3,7 @@ package memberlist
 import (
 	"fmt"
 	"io"
+	"runtime"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -97,6 +98,22 @@ func TestAJoinStorm(t *testing.T) {
 		}
 		if took := time.Since(began); took > 3*time.Second {
 			t.Errorf("all see all after %v, want less than 3s", took)
+		}
+	})
+}
+
+func TestAnIdleRoundOfGossipCopiesNoMembers(t *testing.T) {
+	simulate(t, func(c *cluster) {
+		m := c.grow(12)[0]
+		var before, after runtime.MemStats
+		runtime.ReadMemStats(&before)
+		const rounds = 1000
+		for range rounds {
+			m.sendBroadcasts()
+		}
+		runtime.ReadMemStats(&after)
+		if each := (after.TotalAlloc - before.TotalAlloc) / rounds; each > 500 {
+			c.Errorf("a round allocates %d bytes", each)
 		}
 	})
 }

@@ -224,16 +224,20 @@ const (
 	privateIP   = "10.9.9.9"
 )
 
-// runInNamespace replaces this process by one in a network namespace of its own.
-func runInNamespace() error {
+// isolated returns a command line that runs another in a new network namespace.
+func isolated(args []string) []string {
 	script := "ip link set lo up && ip addr add " + privateIP + "/24 dev lo && " +
 		"ip route add default dev lo && exec \"$0\" \"$@\""
+	return append([]string{"unshare", "-rn", "sh", "-c", script}, args...)
+}
+
+// runInNamespace replaces this process by one in a network namespace of its own.
+func runInNamespace() error {
 	unshare, err := exec.LookPath("unshare")
 	if err != nil {
 		return err
 	}
-	args := append([]string{"unshare", "-rn", "sh", "-c", script}, os.Args...)
-	return syscall.Exec(unshare, args, append(os.Environ(), inNamespace+"=1"))
+	return syscall.Exec(unshare, isolated(os.Args), append(os.Environ(), inNamespace+"=1"))
 }
 
 // loss loses a fifth of all packets.

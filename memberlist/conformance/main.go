@@ -24,6 +24,7 @@ import (
 // options are the flags of all subcommands.
 type options struct {
 	n, runs, again int
+	isolate        bool
 	logs           string
 	pause, watch   time.Duration
 	arguments      []string
@@ -45,6 +46,7 @@ func main() {
 	flags.IntVar(&o.runs, "runs", 5, "the number of times that each suite runs")
 	flags.IntVar(&o.again, "again", 20, "how often a test is repeated alone if it fails more often over swim")
 	flags.StringVar(&o.logs, "logs", "", "a folder for the output of suites that fail")
+	flags.BoolVar(&o.isolate, "isolate", false, "run each suite in a network namespace of its own (Linux)")
 	flags.DurationVar(&o.pause, "for", 4*time.Second, "how long a process is stopped")
 	flags.DurationVar(&o.watch, "watch", 40*time.Second, "how long a healthy cluster is watched")
 	_ = flags.Parse(os.Args[2:])

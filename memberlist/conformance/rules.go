@@ -47,22 +47,16 @@ func rules(o options) error {
 	return nil
 }
 
-// copyRules copies the tests that use exported names only, with another import.
+// copyRules copies the tests into a package that imports their names from path.
 func copyRules(dir, path string) (copies []string, err error) {
-	files, err := filepath.Glob("../*_test.go")
-	if err != nil {
-		return nil, err
-	}
-	for _, file := range files {
-		text, err := os.ReadFile(file)
+	for _, name := range []string{"harness_test.go", "join_test.go", "lifecycle_test.go", "message_test.go"} {
+		text, err := os.ReadFile(filepath.Join("..", name))
 		if err != nil {
 			return nil, err
 		}
-		if !bytes.Contains(text, []byte("package memberlist_test\n")) {
-			continue
-		}
-		file = filepath.Join(dir, filepath.Base(file))
-		if err := os.WriteFile(file, bytes.ReplaceAll(text, []byte(ourPath), []byte(path)), 0o600); err != nil {
+		text = bytes.Replace(text, []byte("package memberlist"), fmt.Appendf(nil, "package rules; import . %q", path), 1)
+		file := filepath.Join(dir, name)
+		if err := os.WriteFile(file, text, 0o600); err != nil {
 			return nil, err
 		}
 		copies = append(copies, file)

@@ -39,8 +39,12 @@ func suites(o options) error {
 			return err
 		}
 		defer os.RemoveAll(s.dir)
+		s.isolate = o.isolate
 		all := s.run(o.runs, "")
 		again := all.print(s.path, o.runs)
+		if all[overSwim.name].passed == 0 {
+			return fmt.Errorf("no test of %s has passed over swim; see -logs", path)
+		}
 		if len(again) == 0 {
 			continue
 		}
@@ -55,7 +59,10 @@ func suites(o options) error {
 
 // suite is the test suite of a package. Its folder has a copy of the package,
 // because tests write into it, and a program for each implementation.
-type suite struct{ path, dir, logs string }
+type suite struct {
+	path, dir, logs string
+	isolate         bool
+}
 
 // newSuite compiles the suite of a package that this module requires, or of any
 // other that is given as path@version.
@@ -170,7 +177,11 @@ func (s suite) run(times int, pattern string) results {
 // runOnce runs a suite once. A test that has no end, because the process has
 // ended before, has failed.
 func (s suite) runOnce(i implementation, pattern string, n int) (passed int, failed []string) {
-	test := exec.Command(filepath.Join(s.dir, i.name+".test"), "-test.v", "-test.timeout=20m", "-test.run="+pattern)
+	args := []string{filepath.Join(s.dir, i.name+".test"), "-test.v", "-test.timeout=20m", "-test.run=" + pattern}
+	if s.isolate {
+		args = isolated(args)
+	}
+	test := exec.Command(args[0], args[1:]...)
 	test.Dir = s.dir
 	out, err := test.CombinedOutput()
 	var exit *exec.ExitError

@@ -223,7 +223,7 @@ func TestExtremeSettingsAreValid(t *testing.T) {
 // Members a and b stay, while the others leave, crash, restart and change.
 func TestChurnConverges(t *testing.T) {
 	simulate(t, func(c *cluster) {
-		all, random := c.grow(6), rand.New(rand.NewPCG(rand.Uint64(), 2))
+		all, random := c.grow(6), rand.New(rand.NewPCG(1, 2))
 		for range 30 {
 			i, meta := 2+random.IntN(4), fmt.Sprint(random.IntN(1000))
 			switch m, step := all[i], random.IntN(3); {

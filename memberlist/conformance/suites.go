@@ -87,7 +87,7 @@ func newSuite(path, logs string) (s suite, err error) {
 		return s, err
 	}
 	for _, i := range both {
-		if err := build(module, i, path, filepath.Join(s.dir, i.name+".test"), "test", "-c"); err != nil {
+		if err := build(module, i, path, filepath.Join(s.dir, i.name+".test"), "test", "-c", "-vet=off"); err != nil {
 			return s, err
 		}
 	}

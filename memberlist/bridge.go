@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"crypto/rand"
+	"hash/maphash"
 	"net/netip"
 	"time"
 
@@ -35,8 +36,10 @@ func (b *bridge) NotifyEvent(e swim.Event) {
 	}
 	switch e.Kind {
 	case swim.EventJoined:
+		defer b.m.told.Add(hashName(n.Name))
 		events.NotifyJoin(n)
 	case swim.EventFailed, swim.EventLeft:
+		defer b.m.told.Add(-hashName(n.Name))
 		events.NotifyLeave(n)
 	case swim.EventUpdated:
 		events.NotifyUpdate(n)
@@ -49,6 +52,8 @@ func (b *bridge) NotifyMessage(from swim.Member, payload []byte) {
 		return
 	}
 	if d := b.m.config.Delegate; d != nil {
+		b.m.delivering.Store(true)
+		defer b.m.delivering.Store(false)
 		d.NotifyMsg(payload)
 	}
 }
@@ -80,6 +85,8 @@ func (m *Memberlist) streamMessage(payload []byte) {
 func (b *bridge) NotifyPing(member swim.Member, rtt time.Duration, payload []byte) {
 	b.m.metrics.since(time.Now().Add(-rtt), "probeNode")
 	if d := b.m.config.Ping; d != nil {
+		b.m.delivering.Store(true)
+		defer b.m.delivering.Store(false)
 		d.NotifyPingComplete(b.m.nodeOf(member), rtt, payload)
 	}
 }
@@ -152,9 +159,11 @@ var barrierPrefix = []byte(rand.Text())
 // awaitEvents waits until the callbacks for everything that has happened by now
 // have returned. Programs rely on that after Create, Join and Leave. A message of
 // this node to itself is delivered after them.
-func (m *Memberlist) awaitEvents() {
+func (m *Memberlist) awaitEvents() { m.awaitEventsFor(barrierTime) }
+
+func (m *Memberlist) awaitEventsFor(most time.Duration) {
 	<-m.started
-	ctx, cancel := context.WithTimeout(context.Background(), barrierTime)
+	ctx, cancel := context.WithTimeout(context.Background(), most)
 	defer cancel()
 	key, passed := string(barrierPrefix)+rand.Text(), make(chan struct{})
 	m.mu.Lock()
@@ -176,5 +185,21 @@ func (m *Memberlist) passBarrier(key string) {
 	if passed, ok := m.barriers[key]; ok {
 		close(passed)
 		delete(m.barriers, key)
+	}
+}
+
+// listTime is the maximum time for which a reader of the list waits for events.
+const listTime = 100 * time.Millisecond
+
+var nameSeed = maphash.MakeSeed()
+
+func hashName(name string) uint64 { return maphash.String(nameSeed, name) }
+
+// awaitTold waits for the EventDelegate if it knows other members than those whose
+// names have that sum of hashes. The original calls it with the list locked, so a
+// program that sees a join or a departure there relies on the callback's effects.
+func (m *Memberlist) awaitTold(sum uint64) {
+	if m.config.Events != nil && m.told.Load() != sum && !m.delivering.Load() {
+		m.awaitEventsFor(listTime)
 	}
 }

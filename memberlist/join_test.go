@@ -192,7 +192,7 @@ func TestKeysRotate(t *testing.T) {
 	})
 }
 
-// This test alone has real sockets. No step depends on a short timeout.
+// This test has real sockets. No step depends on a short timeout.
 func TestAJoinOverSockets(t *testing.T) {
 	c := &cluster{T: t}
 	arrived := make(chan struct{}, 1)

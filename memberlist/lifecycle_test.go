@@ -254,3 +254,21 @@ func TestChurnConverges(t *testing.T) {
 		c.never("conflict", live...)
 	})
 }
+
+// A program that sees a change in the list expects that its callback has
+// returned. This test has real time, because the original waits with a mutex.
+func TestTheListIsNotAheadOfTheEvents(t *testing.T) {
+	c, began := &cluster{T: t}, make(chan time.Time, 1)
+	a, b := c.start("a", on("join b", func(m *member) error {
+		began <- time.Now()
+		<-time.After(10 * time.Millisecond)
+		return m.record("returned")
+	})), c.start("b")
+	defer a.Shutdown()
+	defer b.Shutdown()
+	c.check(b.join(a))
+	at := <-began
+	if a.NumMembers() == 2 && len(a.recorded("returned")) == 0 && time.Since(at) < 100*time.Millisecond {
+		t.Error("b is listed before NotifyJoin has returned")
+	}
+}

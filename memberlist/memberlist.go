@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/swim-go/swim"
@@ -30,6 +31,9 @@ type Memberlist struct {
 	started    chan struct{} // closed when node is set
 	stop       chan struct{}
 	hidden     bool // the AliveDelegate refuses this node itself, which is then no member of its own list
+
+	told       atomic.Uint64 // see awaitTold
+	delivering atomic.Bool   // events wait for another callback, which may read the list
 
 	mu       sync.Mutex
 	left     bool
@@ -116,22 +120,27 @@ func (m *Memberlist) LocalNode() *Node { return m.nodeOf(m.node.Local()) }
 // Members returns the members that take part, this node included.
 func (m *Memberlist) Members() []*Node {
 	members := m.node.Members()
-	nodes := make([]*Node, 0, len(members))
+	nodes, sum := make([]*Node, 0, len(members)), uint64(0)
 	for i := range members {
 		if !m.hidden || members[i].Name != m.config.Name {
 			nodes = append(nodes, m.nodeOf(members[i]))
+			sum += hashName(members[i].Name)
 		}
 	}
+	m.awaitTold(sum)
 	return nodes
 }
 
 // NumMembers returns the number of members that take part.
 func (m *Memberlist) NumMembers() (alive int) {
+	var sum uint64
 	for member := range m.node.All() {
 		if !m.hidden || member.Name != m.config.Name {
 			alive++
+			sum += hashName(member.Name)
 		}
 	}
+	m.awaitTold(sum)
 	return alive
 }
 

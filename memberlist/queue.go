@@ -112,12 +112,12 @@ func finish(removed []*queuedBroadcast) {
 // GetBroadcasts returns the messages to send next. Their lengths, with overhead
 // for each, do not exceed limit.
 func (q *TransmitLimitedQueue) GetBroadcasts(overhead, limit int) [][]byte {
-	q.mu.Lock()
-	if len(q.queued) == 0 {
-		q.mu.Unlock()
+	if q.NumQueued() == 0 {
 		return nil
 	}
+	// Without the lock: NumNodes may wait for an event that queues a message.
 	most := q.RetransmitMult * int(math.Ceil(math.Log10(float64(q.NumNodes()+1))))
+	q.mu.Lock()
 	var messages [][]byte
 	chosen := q.remove(func(b *queuedBroadcast) bool {
 		size := overhead + len(b.message)

@@ -211,3 +211,21 @@ func TestAJoinOverSockets(t *testing.T) {
 	c.check(b.SendBestEffort(a.LocalNode(), []byte("m")))
 	<-arrived
 }
+
+// Alertmanager keeps joining the addresses that are not in its list.
+func TestJoinsOfDepartedMembersAndNamesakesCauseNoFlood(t *testing.T) {
+	simulate(t, func(c *cluster) {
+		a, b := c.pair()
+		namesake := c.start("x", named("a"))
+		c.check(b.Leave(5 * time.Second))
+		for range 6 {
+			_, _ = a.join(b), namesake.join(a)
+			time.Sleep(10 * time.Second)
+		}
+		for _, m := range c.members {
+			if writes, dials := m.writes.Load(), m.dials.Load(); writes > 200 || dials > 20 {
+				c.Errorf("%s has sent %d packets and opened %d streams", m.addr, writes, dials)
+			}
+		}
+	})
+}

@@ -1,8 +1,10 @@
 package memberlist
 
 import (
+	"bytes"
 	"context"
 	"crypto/rand"
+	"hash/maphash"
 	"net/netip"
 	"time"
 
@@ -18,7 +20,10 @@ type bridge struct {
 	m *Memberlist
 }
 
-func (b *bridge) NotifyStart(n *swim.Node) { b.m.node = n }
+func (b *bridge) NotifyStart(n *swim.Node) {
+	b.m.node = n
+	close(b.m.started)
+}
 
 func (b *bridge) NotifyEvent(e swim.Event) {
 	events := b.m.config.Events
@@ -31,8 +36,10 @@ func (b *bridge) NotifyEvent(e swim.Event) {
 	}
 	switch e.Kind {
 	case swim.EventJoined:
+		defer b.m.told.Add(hashName(n.Name))
 		events.NotifyJoin(n)
 	case swim.EventFailed, swim.EventLeft:
+		defer b.m.told.Add(-hashName(n.Name))
 		events.NotifyLeave(n)
 	case swim.EventUpdated:
 		events.NotifyUpdate(n)
@@ -40,30 +47,46 @@ func (b *bridge) NotifyEvent(e swim.Event) {
 }
 
 func (b *bridge) NotifyMessage(from swim.Member, payload []byte) {
-	if from.Name == b.m.config.Name && b.m.passBarrier(string(payload)) {
+	if from.Name == b.m.config.Name && bytes.HasPrefix(payload, barrierPrefix) {
+		b.m.passBarrier(string(payload))
 		return
 	}
 	if d := b.m.config.Delegate; d != nil {
+		b.m.delivering.Store(true)
+		defer b.m.delivering.Store(false)
 		d.NotifyMsg(payload)
 	}
 }
 
-func (b *bridge) LocalState(join bool) []byte {
-	if d := b.m.config.Delegate; d != nil {
+// The next three run in the goroutines of streams, as in the original. So a slow
+// one delays no other, and no queue can overflow.
+
+func (m *Memberlist) localState(join bool) []byte {
+	if d := m.config.Delegate; d != nil {
 		return d.LocalState(join)
 	}
 	return nil
 }
 
-func (b *bridge) MergeState(_ swim.Member, state []byte, join bool) {
-	if d := b.m.config.Delegate; d != nil {
+func (m *Memberlist) mergeState(state []byte, join bool) {
+	if d := m.config.Delegate; d != nil {
+		m.awaitEvents()
 		d.MergeRemoteState(state, join)
+	}
+}
+
+func (m *Memberlist) streamMessage(payload []byte) {
+	if d := m.config.Delegate; d != nil {
+		m.awaitEvents()
+		d.NotifyMsg(payload)
 	}
 }
 
 func (b *bridge) NotifyPing(member swim.Member, rtt time.Duration, payload []byte) {
 	b.m.metrics.since(time.Now().Add(-rtt), "probeNode")
 	if d := b.m.config.Ping; d != nil {
+		b.m.delivering.Store(true)
+		defer b.m.delivering.Store(false)
 		d.NotifyPingComplete(b.m.nodeOf(member), rtt, payload)
 	}
 }
@@ -84,6 +107,7 @@ func (m *Memberlist) nodeOf(member swim.Member) *Node {
 func (m *Memberlist) callbacks() interop.Callbacks {
 	c := m.config
 	return interop.Callbacks{
+		LocalState: m.localState, MergeState: m.mergeState, Message: m.streamMessage,
 		Claim: m.metrics.claim,
 		List:  func(bytes int) { m.metrics.set(bytes, nil, "size", "local") },
 		Alive: func(p interop.Peer) error {
@@ -128,32 +152,54 @@ func (m *Memberlist) callbacks() interop.Callbacks {
 // made within a callback waits in vain.
 const barrierTime = time.Second
 
+// barrierPrefix marks the messages of awaitEvents, also those that arrive after
+// it has given up.
+var barrierPrefix = []byte(rand.Text())
+
 // awaitEvents waits until the callbacks for everything that has happened by now
 // have returned. Programs rely on that after Create, Join and Leave. A message of
 // this node to itself is delivered after them.
-func (m *Memberlist) awaitEvents() {
-	ctx, cancel := context.WithTimeout(context.Background(), barrierTime)
+func (m *Memberlist) awaitEvents() { m.awaitEventsFor(barrierTime) }
+
+func (m *Memberlist) awaitEventsFor(most time.Duration) {
+	<-m.started
+	ctx, cancel := context.WithTimeout(context.Background(), most)
 	defer cancel()
-	key, passed := rand.Text(), make(chan struct{})
+	key, passed := string(barrierPrefix)+rand.Text(), make(chan struct{})
 	m.mu.Lock()
 	m.barriers[key] = passed
 	m.mu.Unlock()
 	if m.node.SendPacket(ctx, m.config.Name, []byte(key)) == nil {
 		select {
 		case <-passed:
+		case <-m.stop:
 		case <-ctx.Done():
 		}
 	}
 	m.passBarrier(key)
 }
 
-func (m *Memberlist) passBarrier(key string) bool {
+func (m *Memberlist) passBarrier(key string) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	passed, ok := m.barriers[key]
-	if ok {
+	if passed, ok := m.barriers[key]; ok {
 		close(passed)
 		delete(m.barriers, key)
 	}
-	return ok
+}
+
+// listTime is the maximum time for which a reader of the list waits for events.
+const listTime = 100 * time.Millisecond
+
+var nameSeed = maphash.MakeSeed()
+
+func hashName(name string) uint64 { return maphash.String(nameSeed, name) }
+
+// awaitTold waits for the EventDelegate if it knows other members than those whose
+// names have that sum of hashes. The original calls it with the list locked, so a
+// program that sees a join or a departure there relies on the callback's effects.
+func (m *Memberlist) awaitTold(sum uint64) {
+	if m.config.Events != nil && m.told.Load() != sum && !m.delivering.Load() {
+		m.awaitEventsFor(listTime)
+	}
 }

@@ -2,6 +2,7 @@
 //
 //	go run . suites -runs 5    the test suites of programs that use it, over both in turn; add
 //	                           path@version for those of other packages
+//	go run . rules             the tests of the folder above, over the original and over clusters of both
 //	go run . mixed -n 20       one cluster of both: joins, kills and departures
 //	go run . rolling           an encrypted cluster is replaced node by node, and back
 //	go run . stall -for 4s     a process is stopped for a while, and nobody else fails
@@ -23,19 +24,20 @@ import (
 // options are the flags of all subcommands.
 type options struct {
 	n, runs, again int
+	isolate        bool
 	logs           string
 	pause, watch   time.Duration
 	arguments      []string
 }
 
 var commands = map[string]func(options) error{
-	"suites": suites, "release": release,
+	"suites": suites, "rules": rules, "release": release,
 	"mixed": mixed, "rolling": rolling, "stall": stall, "survivor": survivor, "anyaddr": anyAddress, "loss": loss,
 }
 
 func main() {
 	if len(os.Args) < 2 || commands[os.Args[1]] == nil {
-		fmt.Fprintln(os.Stderr, "usage: go run . suites|mixed|rolling|stall|survivor|anyaddr|loss|release [flags]")
+		fmt.Fprintln(os.Stderr, "usage: go run . suites|rules|mixed|rolling|stall|survivor|anyaddr|loss|release [flags]")
 		os.Exit(2)
 	}
 	var o options
@@ -44,6 +46,7 @@ func main() {
 	flags.IntVar(&o.runs, "runs", 5, "the number of times that each suite runs")
 	flags.IntVar(&o.again, "again", 20, "how often a test is repeated alone if it fails more often over swim")
 	flags.StringVar(&o.logs, "logs", "", "a folder for the output of suites that fail")
+	flags.BoolVar(&o.isolate, "isolate", false, "run each suite in a network namespace of its own (Linux)")
 	flags.DurationVar(&o.pause, "for", 4*time.Second, "how long a process is stopped")
 	flags.DurationVar(&o.watch, "watch", 40*time.Second, "how long a healthy cluster is watched")
 	_ = flags.Parse(os.Args[2:])

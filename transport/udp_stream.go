@@ -28,6 +28,7 @@ func (u *UDP) DialStream(ctx context.Context, to string) (net.Conn, error) {
 	dialer := net.Dialer{KeepAlive: -1}
 	if u.source.IsValid() {
 		dialer.LocalAddr = net.TCPAddrFromAddrPort(netip.AddrPortFrom(u.source, 0))
+		dialer.Control = choosePortLater
 	}
 	conn, err := dialer.DialContext(dialing, "tcp", address.FromLink(addr, u.source).String())
 	switch {

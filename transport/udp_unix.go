@@ -5,6 +5,7 @@ package transport
 import (
 	"net"
 	"net/netip"
+	"runtime"
 	"sync"
 	"syscall"
 )
@@ -16,6 +17,19 @@ import (
 func refuseBroadcast(_, _ string, c syscall.RawConn) error {
 	return c.Control(func(fd uintptr) {
 		_ = syscall.SetsockoptInt(int(fd), syscall.SOL_SOCKET, syscall.SO_BROADCAST, 0)
+	})
+}
+
+// choosePortLater lets Linux choose the port of a stream when it knows the
+// destination. Otherwise it searches for a port that no other connection has, which
+// takes long among thousands, and fails when all are in use.
+func choosePortLater(_, _ string, c syscall.RawConn) error {
+	const bindAddressNoPort = 24 // IP_BIND_ADDRESS_NO_PORT
+	if runtime.GOOS != "linux" {
+		return nil
+	}
+	return c.Control(func(fd uintptr) {
+		_ = syscall.SetsockoptInt(int(fd), syscall.IPPROTO_IP, bindAddressNoPort, 1)
 	})
 }
 

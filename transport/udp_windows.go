@@ -16,6 +16,8 @@ func refuseBroadcast(_, _ string, c syscall.RawConn) error {
 	})
 }
 
+func choosePortLater(_, _ string, _ syscall.RawConn) error { return nil }
+
 // immediate sends nothing on Windows, where any write to a socket of package net
 // may wait.
 type immediate struct{}

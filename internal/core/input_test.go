@@ -83,7 +83,7 @@ func TestVerdictOfWhoStoodStillWaits(t *testing.T) {
 		call := b.lastCall("b")
 		b.until(call.at + 300*time.Millisecond)
 		if test.told {
-			b.m.Resumed(b.now)
+			b.m.Resumed(b.now, time.Second)
 		}
 		b.gossip("d")
 		b.now = call.at + 500*time.Millisecond + test.late

@@ -125,5 +125,5 @@ func (m *Machine) patience(d time.Duration) time.Duration {
 	if m.reception.isolated {
 		return d
 	}
-	return m.health.scale(d)
+	return m.health.scale(d) + m.congestionDelay()
 }

@@ -35,6 +35,7 @@ type Machine struct {
 	reception  reception
 	solitude   solitude
 	outage     outage
+	congestion congestion
 	conflict   conflict
 	verdict    verdict
 	probation  probation
@@ -271,12 +272,13 @@ func (m *Machine) View() uint64 { return uint64(m.digest()) }
 // Stats returns the counters.
 func (m *Machine) Stats() Stats { return m.stats }
 
-// Resumed reports that the process was paused until now, if the clock of the
-// caller did not advance meanwhile. Packets that arrived during the pause may
-// be lost, so a last call from before it does not count.
-func (m *Machine) Resumed(now time.Duration) {
+// Resumed reports that the process was paused for a time, until now, if the clock
+// of the caller did not advance meanwhile. Packets that arrived during the pause
+// may be lost, so a last call from before it does not count.
+func (m *Machine) Resumed(now, pause time.Duration) {
 	m.begin(now)
 	m.reception.resumed = m.now
+	m.notePause(pause)
 }
 
 func (m *Machine) begin(now time.Duration) {

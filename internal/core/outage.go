@@ -71,7 +71,7 @@ func (m *Machine) checkMany() {
 	count, refused := checksEach, m.outage.refused
 	m.outage.refused = false
 	switch {
-	case m.solitude.alone, m.reception.unable:
+	case m.solitude.alone, m.reception.unable, m.congested():
 		return
 	case refused && m.silence() > refusedPeriods*m.ProbeInterval:
 		count = maxChecks // it may be the last one, and has to try each port to know

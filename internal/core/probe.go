@@ -59,6 +59,7 @@ func (m *Machine) startProbe() {
 		m.probe.active = false
 		m.stats.ProbesCut++
 	}
+	m.congestion.beginPeriod(m.seq)
 	m.checkIsolation()
 	m.welcomeAgain()
 	ref, ok := m.nextTarget()
@@ -278,7 +279,7 @@ func (m *Machine) receiveAck(from Path, msg *wire.Message) {
 		m.notePackets(m.in.from, false)
 	}
 	if !m.ackProbe(from, msg) && !m.ackRelay(msg) && !m.ackDeparture(msg) && !m.ackPing(from, msg) && msg.Seq < protocol.FirstWatchSeq {
-		m.stats.MessagesLate++
+		m.noteLate(msg.Seq)
 	}
 }
 
@@ -344,7 +345,7 @@ func (m *Machine) receiveNack(msg *wire.Message) {
 	p := m.pendingProbe(msg.Seq)
 	i, asked := m.findRelay(p, msg.Sender.Name)
 	if !p.active || msg.Seq != p.seq || msg.Target != p.name || !asked {
-		m.stats.MessagesLate++
+		m.noteLate(msg.Seq)
 		return
 	}
 	p.nacked |= 1 << i

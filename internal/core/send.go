@@ -225,7 +225,7 @@ func (m *Machine) gossip() {
 		bytes += size
 		full = full && len(msg.Updates) < waiting && size > m.cfg.PacketBytes/2
 	}
-	if full && bytes > 0 { // a slow node, or one in a busy network, sends less
+	if full && bytes > 0 && !m.congested() { // a slow node, or one in a busy network, sends less
 		m.pace.full = m.health.scale(max(m.GossipInterval/quickRounds, time.Duration(bytes)*time.Second/maxGossipRate))
 	}
 	m.pace.quick = max(m.pace.quick-1, 0)

@@ -182,6 +182,7 @@ func (m *Machine) expireSuspicions() {
 		switch {
 		case s == nil || s.due > m.now:
 			return
+		case m.hold(s):
 		case s.calledAt == 0:
 			m.lastCall(s)
 		case m.reception.last <= s.calledAt:

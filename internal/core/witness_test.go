@@ -23,7 +23,7 @@ func TestRelayTestifies(t *testing.T) {
 		{"accused already", nil, 100 * time.Millisecond, true},
 		{"too long ago", nil, 2001 * time.Millisecond, false},
 		{"answered", func(b *bench) { b.ack(b.pinged) }, 600 * time.Millisecond, false},
-		{"stood still", func(b *bench) { b.m.Resumed(b.now) }, 600 * time.Millisecond, false},
+		{"stood still", func(b *bench) { b.m.Resumed(b.now, time.Second) }, 600 * time.Millisecond, false},
 		{"doubts itself", func(b *bench) { b.gossip("d", claim("self", 0, wire.Suspect, "d")) }, 600 * time.Millisecond, false},
 	} {
 		b := newBench(t, func(c *core.Config) { c.Selector = new(idle) })

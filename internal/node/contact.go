@@ -133,7 +133,7 @@ func (c *contact) insist(ctx context.Context, addr string, dialTime time.Duratio
 	var busy error
 	for pause := minBusyPause; ; pause = min(2*pause, maxBusyPause) {
 		err := c.Node.join(ctx, addr, dialTime, c.how)
-		if busy != nil && errors.Is(err, errLate) { // the last response says more
+		if busy != nil && err != nil && err == ctx.Err() { // the last response says more
 			return busy
 		}
 		if busy = err; !isBusy(err) || !sleep(pause/2+rand.N(pause), ctx.Done()) {

@@ -65,7 +65,7 @@ func (s *Sim) Release(n *Node) {
 		if due := n.deadline() + n.slept; s.now > due {
 			pause := s.now - max(due, n.stalledAt)
 			n.slept += pause
-			n.M.Resumed(n.clock(s.now))
+			n.M.Resumed(n.clock(s.now), pause)
 			if n.B != nil {
 				n.B.Paused(pause)
 			}

@@ -1,0 +1,76 @@
+package core_test
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/protocol"
+	"github.com/swim-go/swim/wire"
+)
+
+func numbered(n int) (names []string) {
+	for i := range n {
+		names = append(names, fmt.Sprint("m", i))
+	}
+	return names
+}
+
+// Silence makes a node check many members at once, unless it has a sign of overload.
+func TestCongestionEndsChecks(t *testing.T) {
+	for _, test := range []struct {
+		name      string
+		sign      func(b *bench, old []core.Packet)
+		congested bool
+	}{
+		{"no sign", func(*bench, []core.Packet) {}, false},
+		{"short pause", func(b *bench, _ []core.Packet) { b.m.Resumed(b.now, 50*time.Millisecond) }, false},
+		{"long pause", func(b *bench, _ []core.Packet) { b.m.Resumed(b.now, time.Second) }, true},
+		{"one is late", func(b *bench, old []core.Packet) { b.ack(old[0]); b.ack(old[0]) }, false},
+		{"two are late", func(b *bench, old []core.Packet) { b.ack(old[0]); b.ack(old[1]) }, true},
+	} {
+		t.Run(test.name, func(t *testing.T) {
+			b := newBench(t)
+			b.meet(numbered(50)...)
+			var old []core.Packet
+			for range 4 {
+				old = append(old, b.next(protocol.Ping).Packet)
+				b.ack(old[len(old)-1])
+			}
+			probes := func(d time.Duration) uint64 {
+				before := b.m.Stats().Probes
+				b.until(b.now + d)
+				return b.m.Stats().Probes - before
+			}
+			test.sign(b, old)
+			if n := probes(2900 * time.Millisecond); n <= 3 != test.congested {
+				t.Errorf("%d probes in three periods of silence", n)
+			}
+			if n := probes(20 * time.Second); n < 50 {
+				t.Errorf("%d probes later: the congestion does not end", n)
+			}
+		})
+	}
+}
+
+// Many suspects wait while this process is starved, but not without end.
+func TestCongestionHoldsManySuspects(t *testing.T) {
+	for _, test := range []struct {
+		suspects    int
+		least, most time.Duration
+	}{{1, 0, 10 * time.Second}, {8, time.Minute, 90 * time.Second}} {
+		b := newBench(t, noProbes)
+		b.meet(append(numbered(20), "a", "b")...)
+		for _, name := range numbered(test.suspects) {
+			b.gossip("a", claim(name, 0, wire.Suspect, "a"), claim(name, 0, wire.Suspect, "b"))
+		}
+		for b.state("m0") != wire.Failed && b.now <= test.most {
+			b.m.Resumed(b.now, time.Second)
+			b.among("a", b.now+time.Second)
+		}
+		if b.now < test.least || b.now > test.most {
+			t.Errorf("one of %d suspects is %v after %v, want failed after %v to %v", test.suspects, b.state("m0"), b.now, test.least, test.most)
+		}
+	}
+}

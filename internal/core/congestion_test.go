@@ -60,14 +60,15 @@ func TestCongestionHoldsManySuspects(t *testing.T) {
 		suspects    int
 		least, most time.Duration
 	}{{1, 0, 10 * time.Second}, {8, time.Minute, 90 * time.Second}} {
-		b := newBench(t, noProbes)
+		b := newBench(t)
 		b.meet(append(numbered(20), "a", "b")...)
 		for _, name := range numbered(test.suspects) {
 			b.gossip("a", claim(name, 0, wire.Suspect, "a"), claim(name, 0, wire.Suspect, "b"))
 		}
 		for b.state("m0") != wire.Failed && b.now <= test.most {
 			b.m.Resumed(b.now, time.Second)
-			b.among("a", b.now+time.Second)
+			b.keepWell(time.Second)
+			b.gossip("a")
 		}
 		if b.now < test.least || b.now > test.most {
 			t.Errorf("one of %d suspects is %v after %v, want failed after %v to %v", test.suspects, b.state("m0"), b.now, test.least, test.most)

@@ -96,6 +96,7 @@ type Callbacks struct {
 	// LocalState and MergeState replace the StateDelegate, and Message
 	// replaces NotifyMessage for messages over streams. These three may block:
 	// each call runs in the goroutine of its stream, concurrently with others.
+	// Join and Close of the node wait for them, so they must not call Close.
 	LocalState func(join bool) []byte
 	MergeState func(state []byte, join bool)
 	Message    func(payload []byte)

@@ -16,11 +16,12 @@ var errMalformed = errors.New("swim: not a message of memberlist")
 // stream as it is needed. Its memory grows with what has arrived and never with
 // what a length claims. Results refer to data, which is never overwritten.
 type input struct {
-	data []byte
-	at   int
-	more io.Reader // nil if data is complete
-	most int       // maximum length of data, if there is more
-	err  error
+	data  []byte
+	at    int
+	more  io.Reader // nil if data is complete
+	most  int       // maximum length of data, if there is more
+	payer *metered  // pays for decompression; nil for a packet
+	err   error
 }
 
 // firstRead is the initial size of the buffer for a stream.

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim"
+	"github.com/swim-go/swim/internal/effort"
 	"github.com/swim-go/swim/transport"
 	"github.com/swim-go/swim/wire"
 )
@@ -123,6 +124,7 @@ func (c *troop) vanishes() time.Duration {
 }
 
 func TestTimingFollowsTheMembers(t *testing.T) {
+	effort.Long(t)
 	// If there are two, none of them can have a second accuser.
 	for size, most := range map[int]time.Duration{2: 8 * time.Second, 3: 5 * time.Second, 10: 5 * time.Second} {
 		t.Run(fmt.Sprint(size), func(t *testing.T) {
@@ -167,6 +169,7 @@ func TestTimingFollowsTheMembers(t *testing.T) {
 
 // Swim nodes that join, change, leave and come back are known as such at once.
 func TestTimingDoesNotFlap(t *testing.T) {
+	effort.Long(t)
 	synctest.Test(t, func(t *testing.T) {
 		c := &troop{T: t, network: transport.NewMemoryNetwork(1)}
 		start := func(i int) {
@@ -215,6 +218,7 @@ func TestTimingDoesNotFlap(t *testing.T) {
 // anyone notices. Each node pings it within as many periods as there are members.
 // But the first one that does so tells the others.
 func TestAProcessIsReplacedInPlace(t *testing.T) {
+	effort.Long(t)
 	for size, most := range map[int]time.Duration{3: 3 * time.Second, 30: 8 * time.Second} {
 		synctest.Test(t, func(t *testing.T) {
 			c := &troop{T: t, network: transport.NewMemoryNetwork(1)}

@@ -122,7 +122,7 @@ func decompress(in *input, most int) ([]byte, error) {
 	unpacker := unpackers.Get().(*lzw.Reader)
 	defer unpackers.Put(unpacker)
 	unpacker.Reset(bytes.NewReader(r.compressed), lzw.LSB, 8)
-	plain, err := io.ReadAll(io.LimitReader(unpacker, int64(most)+1))
+	plain, err := io.ReadAll(io.LimitReader(charged{unpacker, in.payer}, int64(most)+1))
 	switch {
 	case err != nil:
 		return nil, errors.Join(errMalformed, err)
@@ -151,6 +151,7 @@ func (t *Transport) receiveMessage(kind byte, r *record, from string) error {
 			m.Updates = []wire.Update{{Member: wire.Member{
 				Name: r.node, Addr: netip.AddrPortFrom(ip.Unmap(), r.port).String(), Epoch: m.Sender.Epoch, State: wire.Alive,
 			}}}
+			return t.deliver(&m, from) // a nack would not arrive at a wrong address
 		}
 		return t.deliver(&m, r.replyAddr(from))
 	case typeAck, typeNack:

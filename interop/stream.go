@@ -125,10 +125,11 @@ func (s *stream) Read(p []byte) (int, error) {
 
 // DialStream opens a stream for one request of the node.
 func (t *Transport) DialStream(ctx context.Context, to string) (net.Conn, error) {
-	conn, err := t.sockets.DialStream(ctx, to)
+	socket, err := t.sockets.DialStream(ctx, to)
 	if err != nil {
 		return nil, err
 	}
+	conn := &metered{Conn: socket, all: &t.streamBytes}
 	d := &dialled{t: t, conn: conn, to: to}
 	d.stream = &stream{Conn: conn, t: t, send: d.send, receive: d.receive}
 	return d.stream, nil
@@ -137,7 +138,7 @@ func (t *Transport) DialStream(ctx context.Context, to string) (net.Conn, error)
 // dialled is a request of this node.
 type dialled struct {
 	t       *Transport
-	conn    net.Conn
+	conn    *metered
 	stream  *stream
 	to      string
 	request wire.Message
@@ -228,10 +229,11 @@ func (d *dialled) receive() (*wire.Message, error) {
 
 // AcceptStream waits for the next stream of a member.
 func (t *Transport) AcceptStream() (net.Conn, error) {
-	conn, err := t.sockets.AcceptStream()
+	socket, err := t.sockets.AcceptStream()
 	if err != nil {
 		return nil, err
 	}
+	conn := &metered{Conn: socket, all: &t.streamBytes}
 	a := &accepted{t: t, conn: conn}
 	return &stream{Conn: conn, t: t, send: a.send, receive: a.receive}, nil
 }
@@ -239,7 +241,7 @@ func (t *Transport) AcceptStream() (net.Conn, error) {
 // accepted is a request of a member.
 type accepted struct {
 	t      *Transport
-	conn   net.Conn
+	conn   *metered
 	table  table
 	sender string
 	// state is that of this node, and news has the members in the table that it
@@ -330,8 +332,8 @@ func (a *accepted) send(m *wire.Message) (err error) {
 
 // readMessage reads the type of a message and returns the rest, which may not
 // have arrived yet. A request has the label before it.
-func (t *Transport) readMessage(conn net.Conn, request bool) (kind byte, rest *input, err error) {
-	return t.readInput(&input{more: conn, most: maxStreamBytes}, request)
+func (t *Transport) readMessage(conn *metered, request bool) (kind byte, rest *input, err error) {
+	return t.readInput(&input{more: charged{conn, conn}, payer: conn, most: maxStreamBytes}, request)
 }
 
 func (t *Transport) readInput(in *input, request bool) (kind byte, rest *input, err error) {
@@ -349,7 +351,7 @@ func (t *Transport) readInput(in *input, request bool) (kind byte, rest *input, 
 		if err != nil {
 			return 0, nil, err
 		}
-		in = &input{data: content}
+		in = &input{data: content, payer: in.payer}
 		kind = in.byte()
 	case len(*t.keys.Load()) > 0 && !t.cfg.AcceptPlain && kind != typeError:
 		return 0, nil, errPlain

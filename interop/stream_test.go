@@ -2,6 +2,7 @@ package interop
 
 import (
 	"bytes"
+	"errors"
 	"testing"
 
 	"github.com/swim-go/swim/internal/protocol"
@@ -92,5 +93,30 @@ func TestHostileStreams(t *testing.T) {
 			t.Errorf("%s: got %+v", name, m)
 		}
 		_ = in.Close()
+	}
+}
+
+// Compressed messages cannot take more than the budget, and small ones still pass.
+func TestStreamsShareABudget(t *testing.T) {
+	b := newBench(t)
+	const others = maxSharedBytes - 1<<20
+	b.streamBytes.Store(others)
+	large := append(appendPushPull(nil, 0, 2<<20, false), make([]byte, 2<<20)...)
+	out, err := b.peer.DialStream(t.Context(), ownAddr)
+	if err != nil {
+		t.Fatal(err)
+	}
+	in, err := b.AcceptStream()
+	if err != nil {
+		t.Fatal(err)
+	}
+	request := append(unhex(t, "09 82 a4416c676f 00 a3427566"), appendBytes(nil, pack(large))...)
+	go func() { _, _ = out.Write(request) }()
+	if err := b.readFrame(in, new(wire.Message)); !errors.Is(err, errBudget) {
+		t.Errorf("%d bytes with 2 MiB in them: %v", len(request), err)
+	}
+	b.exchange(appendPing(nil, 1, "b", "a", home(1)))
+	if _ = in.Close(); b.streamBytes.Load() != others {
+		t.Errorf("%d bytes are not given back", b.streamBytes.Load()-others)
 	}
 }

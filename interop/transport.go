@@ -38,6 +38,8 @@ type Transport struct {
 	sources  sources
 	kin      kin
 
+	streamBytes atomic.Int64 // see maxSharedBytes
+
 	reading sync.Mutex // held to read a packet, and for the following
 	packet  []byte
 	waiting []translated

@@ -51,6 +51,7 @@ func (b *bridge) NotifyMessage(from swim.Member, payload []byte) {
 		b.m.passBarrier(string(payload))
 		return
 	}
+	b.m.overdue.Store(0) // the barrier may have been dropped from a full queue
 	if d := b.m.config.Delegate; d != nil {
 		b.m.delivering.Store(true)
 		defer b.m.delivering.Store(false)
@@ -70,15 +71,26 @@ func (m *Memberlist) localState(join bool) []byte {
 
 func (m *Memberlist) mergeState(state []byte, join bool) {
 	if d := m.config.Delegate; d != nil {
-		m.awaitEvents()
-		d.MergeRemoteState(state, join)
+		if m.awaitEvents(); !m.stopped() {
+			d.MergeRemoteState(state, join)
+		}
 	}
 }
 
 func (m *Memberlist) streamMessage(payload []byte) {
 	if d := m.config.Delegate; d != nil {
-		m.awaitEvents()
-		d.NotifyMsg(payload)
+		if m.awaitEvents(); !m.stopped() {
+			d.NotifyMsg(payload)
+		}
+	}
+}
+
+func (m *Memberlist) stopped() bool {
+	select {
+	case <-m.stop:
+		return true
+	default:
+		return false
 	}
 }
 
@@ -152,6 +164,10 @@ func (m *Memberlist) callbacks() interop.Callbacks {
 // made within a callback waits in vain.
 const barrierTime = time.Second
 
+// maxBarriers is the maximum number of barriers that calls wait for. They share a
+// queue with the messages of the program.
+const maxBarriers = 32
+
 // barrierPrefix marks the messages of awaitEvents, also those that arrive after
 // it has given up.
 var barrierPrefix = []byte(rand.Text())
@@ -165,23 +181,39 @@ func (m *Memberlist) awaitEventsFor(most time.Duration) {
 	<-m.started
 	ctx, cancel := context.WithTimeout(context.Background(), most)
 	defer cancel()
+	select {
+	case m.awaiting <- struct{}{}:
+		defer func() { <-m.awaiting }()
+	case <-ctx.Done():
+		return
+	}
+	if most <= time.Duration(m.overdue.Load()) {
+		return // or a callback that reads the list would wait again for each member
+	}
 	key, passed := string(barrierPrefix)+rand.Text(), make(chan struct{})
 	m.mu.Lock()
 	m.barriers[key] = passed
 	m.mu.Unlock()
-	if m.node.SendPacket(ctx, m.config.Name, []byte(key)) == nil {
+	sent := m.node.SendPacket(ctx, m.config.Name, []byte(key)) == nil
+	if sent {
 		select {
 		case <-passed:
 		case <-m.stop:
 		case <-ctx.Done():
 		}
 	}
-	m.passBarrier(key)
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if sent && m.barriers[key] != nil {
+		m.overdue.Store(int64(most))
+	}
+	delete(m.barriers, key)
 }
 
 func (m *Memberlist) passBarrier(key string) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
+	m.overdue.Store(0)
 	if passed, ok := m.barriers[key]; ok {
 		close(passed)
 		delete(m.barriers, key)

@@ -24,6 +24,7 @@ func Create(conf *Config) (*Memberlist, error) {
 	m := &Memberlist{
 		config: conf, metrics: meter{conf.MetricLabels},
 		started: make(chan struct{}), stop: make(chan struct{}), barriers: make(map[string]chan struct{}),
+		awaiting: make(chan struct{}, maxBarriers),
 	}
 	m.log = conf.logger()
 	conf.warn(m.log)

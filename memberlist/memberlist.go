@@ -32,6 +32,8 @@ type Memberlist struct {
 	stop       chan struct{}
 	hidden     bool // the AliveDelegate refuses this node itself, which is then no member of its own list
 
+	awaiting   chan struct{} // one place for each of maxBarriers
+	overdue    atomic.Int64  // the time in ns that a call has waited in vain for a barrier that is still queued
 	told       atomic.Uint64 // see awaitTold
 	delivering atomic.Bool   // events wait for another callback, which may read the list
 

@@ -5,6 +5,7 @@ import (
 	"io"
 	"runtime"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -127,5 +128,24 @@ func TestAnIdleRoundOfGossipCopiesNoMembers(t *testing.T) {
 		if each := (after.TotalAlloc - before.TotalAlloc) / rounds; each > 500 {
 			c.Errorf("a round allocates %d bytes", each)
 		}
+	})
+}
+
+// The original deadlocks here. Ours must not wait for itself in each callback.
+func TestEventsCanReadTheList(t *testing.T) {
+	simulate(t, func(c *cluster) {
+		seed := c.start("a")
+		for _, name := range []string{"b", "c", "d", "e", "f", "g"} {
+			c.check(c.start(name).join(seed))
+		}
+		var reads atomic.Bool
+		x := c.start("x", on("join", func(m *member) error {
+			if reads.Load() {
+				m.NumMembers()
+			}
+			return nil
+		}))
+		reads.Store(true)
+		c.within(2*listTime, func() error { return x.join(seed) })
 	})
 }

@@ -1,0 +1,72 @@
+package interop
+
+import (
+	"errors"
+	"io"
+	"net"
+	"sync"
+	"sync/atomic"
+)
+
+// The node sees a message only when it is translated, so its own limits come too
+// late. And 30 KB can decompress to 40 MiB. So all streams share one budget for
+// the bytes that have arrived or were decompressed.
+const (
+	maxSharedBytes = 128 << 20
+	// freeBytes of each stream do not count, so that pings and the lists of small
+	// clusters pass during a flood.
+	freeBytes = 32 << 10
+)
+
+var errBudget = errors.New("swim: too many large messages arrive at the same time")
+
+// metered is a connection that has a part of the budget until it is closed.
+type metered struct {
+	net.Conn
+	all *atomic.Int64 // the bytes of all streams that count
+
+	mu     sync.Mutex
+	bytes  int64
+	closed bool
+}
+
+func (c *metered) counted() int64 { return max(c.bytes-freeBytes, 0) }
+
+// charge takes n bytes of the budget.
+func (c *metered) charge(n int) error {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.closed {
+		return net.ErrClosed
+	}
+	before := c.counted()
+	c.bytes += int64(n)
+	if more := c.counted() - before; more > 0 && c.all.Add(more) > maxSharedBytes {
+		return errBudget
+	}
+	return nil
+}
+
+func (c *metered) Close() error {
+	c.mu.Lock()
+	c.all.Add(-c.counted())
+	c.bytes, c.closed = 0, true
+	c.mu.Unlock()
+	return c.Conn.Close()
+}
+
+// charged is a reader that charges its bytes to a connection, if there is one.
+type charged struct {
+	io.Reader
+	to *metered
+}
+
+func (r charged) Read(p []byte) (int, error) {
+	n, err := r.Reader.Read(p)
+	if r.to != nil {
+		if err := r.to.charge(n); err != nil {
+			return 0, err
+		}
+	}
+	return n, err
+}

@@ -151,7 +151,7 @@ func TestHostileClaims(t *testing.T) {
 // TestHostileNesting skips trailing fields that are nested as deep as a large
 // frame allows: neither the stack nor the heap may grow.
 func TestHostileNesting(t *testing.T) {
-	effort.Long(t)
+	effort.Exhaustive(t)
 	const depth = 1 << 20
 	for name, level := range map[string]string{
 		"arrays":     "\x91",
@@ -175,6 +175,7 @@ func TestHostileNesting(t *testing.T) {
 // TestHostileSmallest decodes the claims that take the least in a packet and so
 // the most memory for each byte of it.
 func TestHostileSmallest(t *testing.T) {
+	effort.Long(t)
 	smallest := []byte("\x96\xc0\xc0\xc0\x00\x00\x00")
 	const n = 60000
 	data := append([]byte("\x98\x01\x02\xa1a\x00\x00\xa0\x00\xdc\xea\x60"), bytes.Repeat(smallest, n)...)

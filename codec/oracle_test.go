@@ -148,7 +148,7 @@ func TestOracleSamples(t *testing.T) {
 }
 
 func TestOracleRandom(t *testing.T) {
-	effort.Long(t)
+	effort.Exhaustive(t)
 	for s := *seed; s < *seed+4000; s++ {
 		m := random(rand.New(rand.NewPCG(s, 0)))
 		if checkOracle(t, &m); t.Failed() {
@@ -159,7 +159,7 @@ func TestOracleRandom(t *testing.T) {
 
 // TestOracleCounts has as many claims as where the header of the array grows.
 func TestOracleCounts(t *testing.T) {
-	effort.Long(t)
+	effort.Exhaustive(t)
 	for _, n := range []int{0, 1, 15, 16, 65535, 65536} {
 		m := wire.Message{Kind: protocol.Sync}
 		if n > 0 {

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim"
+	"github.com/swim-go/swim/internal/effort"
 	"github.com/swim-go/swim/swimtest"
 )
 
@@ -94,6 +95,7 @@ func TestDelegateHasTheMethodsOfNext(t *testing.T) {
 }
 
 func TestContract(t *testing.T) {
+	effort.Long(t)
 	for name, next := range map[string]func() swim.Delegate{
 		"alone":     func() swim.Delegate { return nil },
 		"with next": func() swim.Delegate { r := new(recorder); return withBoth{withPings{r}, withState{r}} },

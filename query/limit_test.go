@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim"
+	"github.com/swim-go/swim/internal/effort"
 )
 
 func TestAskRefuses(t *testing.T) {
@@ -125,6 +126,7 @@ func (c *cluster) askAndWait(ctx context.Context) iter.Seq[Answer] {
 // The memory for unread answers is limited. Errors replace those that exceed
 // it.
 func TestUnreadAnswersAreBounded(t *testing.T) {
+	effort.Long(t)
 	const room = maxUnreadBytes / maxAnswerBytes
 	inCluster(t, room+2, func(t *testing.T, c *cluster) {
 		for _, q := range c.queries {

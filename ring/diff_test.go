@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/swim-go/swim"
+	"github.com/swim-go/swim/internal/effort"
 )
 
 var drawings int
@@ -89,6 +90,7 @@ func TestDiff(t *testing.T) {
 // There is a move for each owner that lacks a key, from a member that has it,
 // and no other.
 func TestDiffHasAllMoves(t *testing.T) {
+	effort.Long(t)
 	for seed := range uint64(10) {
 		rng := seeded(seed)
 		r := newFake(Options{Weight: func(m swim.Member) int { return len(m.Meta) }})

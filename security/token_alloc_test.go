@@ -5,6 +5,8 @@ import (
 	"net/netip"
 	"sync"
 	"testing"
+
+	"github.com/swim-go/swim/internal/effort"
 )
 
 func TestVerifyingAgainAllocatesNothing(t *testing.T) {
@@ -47,6 +49,7 @@ func TestRefusingTokensAllocatesLittle(t *testing.T) {
 
 // The goroutines of many streams ask at once.
 func TestVerifierIsConcurrent(t *testing.T) {
+	effort.Long(t)
 	v := verifierOf(t, "prod", 1)
 	var tokens []string
 	for i := range 20 {

@@ -6,9 +6,12 @@ import (
 	"testing"
 	"time"
 	"unsafe"
+
+	"github.com/swim-go/swim/internal/effort"
 )
 
 func TestTokenCacheIsBounded(t *testing.T) {
+	effort.Long(t)
 	var c tokenCache
 	c.add("token", "asked for", terms{notAfter: 7})
 	c.add("token", "not asked for", terms{})

@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim"
+	"github.com/swim-go/swim/internal/effort"
 	"github.com/swim-go/swim/internal/protocol"
 )
 
@@ -242,6 +243,7 @@ func TestRequireTokenChecksTheKeys(t *testing.T) {
 
 // No token passes that differs from a good one in anything.
 func TestEveryFlippedBitOfATokenIsRefused(t *testing.T) {
+	effort.Long(t)
 	v := verifierOf(t, "prod", 1)
 	for addr, g := range map[string]Grant{
 		"":            {Name: "a", Cluster: "prod"},

@@ -125,7 +125,7 @@ var churns = []churn{
 // passed-1+r = n-1. Likewise probes+r <= n throughout the next traversal, n
 // being the largest since it began. So m waits n-1 and then n at most.
 func TestPaperRoundRobinBound(t *testing.T) {
-	effort.Long(t)
+	effort.Exhaustive(t)
 	worst := 0.0
 	for _, c := range churns {
 		for seed := range uint64(5) {
@@ -186,6 +186,7 @@ func (l *leaky) Remove(ref wire.Ref) {
 
 // The checker finds these mistakes.
 func TestBoundCheckerCatchesMistakes(t *testing.T) {
+	effort.Long(t)
 	mistakes := map[string]func() chooser{
 		"joiner behind an unmoved cursor": func() chooser { return new(unmoved) },
 		"joiner anywhere":                 func() chooser { return new(plain) },

@@ -114,7 +114,7 @@ func inZones(own string) core.Selector { return newNamed(own) }
 // Updates reach all members as fast as with the selector that knows no zones,
 // and costs the links between the zones a quarter.
 func TestZonedEpidemic(t *testing.T) {
-	effort.Long(t)
+	effort.Exhaustive(t)
 	const claims = 20
 	sizes := []int{180, 90, 30}
 	for seed := range uint64(effort.Rounds(1, 2)) {
@@ -140,7 +140,7 @@ var largeAndLone = append([]int{270, 4, 3, 2}, slices.Repeat([]int{1}, 20)...)
 
 // Members of very small zones hear all there is to hear, be they many or few.
 func TestZonedEpidemicAmongSmallZones(t *testing.T) {
-	effort.Long(t)
+	effort.Exhaustive(t)
 	lone := slices.Repeat([]int{1}, 120)
 	const claims = 40
 	for name, sizes := range map[string][]int{
@@ -161,7 +161,7 @@ func TestZonedEpidemicAmongSmallZones(t *testing.T) {
 // What a quarter of the service does to a lone member: it is left to the
 // digests and syncs.
 func TestEpidemicCheckerCatchesNeglect(t *testing.T) {
-	effort.Long(t)
+	effort.Exhaustive(t)
 	var o outcome
 	r := newRegion(1, largeAndLone, func(own string) core.Selector {
 		return &neglectful{named: newNamed(own), own: own}

@@ -37,7 +37,7 @@ func (h *homely) Next(rng *rand.Rand) (wire.Ref, bool) {
 // SWIM section 4.3: zones or not, successive selections of the same target are
 // at most 2n-1 periods apart.
 func TestPaperZonedBound(t *testing.T) {
-	effort.Long(t)
+	effort.Exhaustive(t)
 	worst := 0.0
 	for _, c := range churns {
 		for seed := range uint64(5) {

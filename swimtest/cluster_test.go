@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim"
+	"github.com/swim-go/swim/internal/effort"
 	"github.com/swim-go/swim/swimtest"
 	"github.com/swim-go/swim/transport"
 )
@@ -160,6 +161,7 @@ func TestAwaitGivesUp(t *testing.T) {
 // The connections of a killed node are closed, and those of a vanished one stay
 // silent. So the others know of the first at once, and of the second by probes.
 func TestKillAndVanish(t *testing.T) {
+	effort.Long(t)
 	for name, end := range map[string]func(c *swimtest.Cluster){
 		"kill":   func(c *swimtest.Cluster) { c.Kill(2) },
 		"vanish": func(c *swimtest.Cluster) { c.Vanish(2) },

@@ -18,6 +18,7 @@ import (
 var errBroken = errors.New("broken")
 
 func TestGoodCodec(t *testing.T) {
+	effort.Long(t)
 	TestCodec(t, func() swim.Codec { return faultyCodec{} })
 }
 

@@ -12,6 +12,7 @@ import (
 )
 
 func TestGoodDelegates(t *testing.T) {
+	effort.Long(t)
 	for name, newDelegate := range map[string]delegates{
 		"that does nothing": func() swim.Delegate { return swim.DelegateFuncs{} },
 		"with all methods":  func() swim.Delegate { return newFaultyDelegate(nil) },

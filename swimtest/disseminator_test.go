@@ -11,6 +11,7 @@ import (
 )
 
 func TestGoodDisseminator(t *testing.T) {
+	effort.Long(t)
 	TestDisseminator(t, func() swim.Disseminator { return new(faultyDisseminator) })
 }
 

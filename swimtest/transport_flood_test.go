@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim"
+	"github.com/swim-go/swim/internal/effort"
 )
 
 // framed sends packets over TCP, each after its length. It gives up in the
@@ -126,6 +127,7 @@ func (f *framed) Close() error {
 }
 
 func TestFloodFindsTruncatedPackets(t *testing.T) {
+	effort.Long(t)
 	for name, hangUp := range map[string]bool{"goes on": false, "hangs up": true} {
 		t.Run(name, func(t *testing.T) {
 			w := new(witness)

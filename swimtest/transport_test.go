@@ -17,12 +17,14 @@ import (
 )
 
 func TestGoodTransport(t *testing.T) {
+	effort.Long(t)
 	n := transport.NewMemoryNetwork(1)
 	TestTransport(t, func(t *testing.T) swim.Transport { return named{listenMemory(t, n)} })
 }
 
 // A transport without streams.
 func TestGoodTransportWithoutStreams(t *testing.T) {
+	effort.Long(t)
 	n := transport.NewMemoryNetwork(1)
 	TestTransport(t, func(t *testing.T) swim.Transport { return struct{ swim.Transport }{listenMemory(t, n)} })
 }
@@ -441,7 +443,7 @@ func amongDead(alter func(s *faultyTransport, dead func(addr string) bool)) func
 
 // The number of open files is known only where /proc exists.
 func TestOpenFilesAreFreed(t *testing.T) {
-	effort.Long(t)
+	effort.Exhaustive(t)
 	if openFiles() == 0 {
 		t.Skip("this system does not tell")
 	}

@@ -21,6 +21,7 @@ import (
 
 // Each transport here keeps the contract of the seam it is made for.
 func TestContract(t *testing.T) {
+	effort.Long(t)
 	memory, tlsConfig := transport.NewMemoryNetwork(1), cluster(t)
 	for name, listen := range map[string]func(t *testing.T) (swim.Transport, error){
 		"Memory": func(*testing.T) (swim.Transport, error) { return memory.Listen("") },

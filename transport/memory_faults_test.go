@@ -9,6 +9,8 @@ import (
 	"testing/synctest"
 	"time"
 	"unsafe"
+
+	"github.com/swim-go/swim/internal/effort"
 )
 
 func viewOf(b []byte) string { return unsafe.String(&b[0], len(b)) }
@@ -24,6 +26,7 @@ func within(t *testing.T, what string, got uint64, tries int, p float64) {
 }
 
 func TestLossAndDuplication(t *testing.T) {
+	effort.Long(t)
 	const packets = 20_000
 	for _, f := range []Faults{
 		{},

@@ -17,6 +17,7 @@ import (
 var errTimeout = os.ErrDeadlineExceeded
 
 func TestManyConnectionsOfOneHost(t *testing.T) {
+	effort.Long(t)
 	if runtime.GOOS != "linux" {
 		t.Skip("only Linux has a second host on loopback")
 	}
@@ -85,6 +86,7 @@ func TestOutgoingConnectionsAreBounded(t *testing.T) {
 // TestIdleCallerMakesRoom: of the incoming connections, the one that was idle
 // for longest is closed, but not a new one.
 func TestIdleCallerMakesRoom(t *testing.T) {
+	effort.Long(t)
 	t.Parallel() // it waits most of the time
 	a := listenTCP(t, TCPConfig{MaxIncoming: 1, Timeout: 300 * time.Millisecond})
 	b, c := listenTCP(t, TCPConfig{}), listenTCP(t, TCPConfig{})

@@ -85,6 +85,7 @@ func TestSlowPeerDelaysNobody(t *testing.T) {
 // TestSlowPeerIsGivenUp: one that does not read, whether or not it is silent
 // too.
 func TestSlowPeerIsGivenUp(t *testing.T) {
+	effort.Long(t)
 	for name, serve := range map[string]func(net.Conn){
 		"silent": accepts,
 		"talks": func(c net.Conn) {
@@ -150,6 +151,7 @@ func TestPeerThatVanished(t *testing.T) {
 
 // TestRestartedPeerIsFoundAgain: and the time until then costs few dials.
 func TestRestartedPeerIsFoundAgain(t *testing.T) {
+	effort.Long(t)
 	t.Parallel() // it waits most of the time
 	a, b := listenTCP(t, TCPConfig{}), listenTCP(t, TCPConfig{})
 	ask(t, a, b, "before")
@@ -187,6 +189,7 @@ func TestStreamEndsTheRest(t *testing.T) {
 // TestLastLook: when this process was stopped, the time for a sign of life has
 // passed, and yet it is here.
 func TestLastLook(t *testing.T) {
+	effort.Long(t)
 	a := listenTCP(t, TCPConfig{})
 	out, in := openStream(t, a, a)
 	s := a.newSession(netip.MustParseAddrPort("127.0.0.1:1"), true)
@@ -273,6 +276,7 @@ func TestWritingDelaysNoIdleTimeout(t *testing.T) {
 }
 
 func TestIdleConnectionsAreClosed(t *testing.T) {
+	effort.Long(t)
 	none := func(peer string, err error) { t.Errorf("told of %s: %v", peer, err) }
 	a := listenTCP(t, TCPConfig{IdleTimeout: 50 * time.Millisecond, Trouble: none})
 	b := listenTCP(t, TCPConfig{Trouble: none})

@@ -39,6 +39,7 @@ func TestStreamsThatWaitAreBounded(t *testing.T) {
 }
 
 func TestStreamThatNobodyAccepts(t *testing.T) {
+	effort.Long(t)
 	t.Parallel() // it waits most of the time
 	a, b := listenTCP(t, TCPConfig{Timeout: 300 * time.Millisecond}), listenTCP(t, TCPConfig{})
 	out, err := b.DialStream(t.Context(), a.Addr())
@@ -52,7 +53,7 @@ func TestStreamThatNobodyAccepts(t *testing.T) {
 
 // TestStreamsHaveNoDeadline: the deadline for the preamble is removed.
 func TestStreamsHaveNoDeadline(t *testing.T) {
-	effort.Long(t)
+	effort.Exhaustive(t)
 	t.Parallel() // it waits most of the time
 	const timeout = 500 * time.Millisecond
 	ca := newAuthority(t)

@@ -240,6 +240,7 @@ func TestVerifyConnectionIsCalled(t *testing.T) {
 
 // TestSlowHandshakesAreEnded and bounded, as connections without TLS are.
 func TestSlowHandshakesAreEnded(t *testing.T) {
+	effort.Long(t)
 	ca := newAuthority(t)
 	c := ca.config("a")
 	c.Timeout, c.MaxPerHost = 100*time.Millisecond, 4
@@ -323,7 +324,7 @@ func TestAuthoritiesRotate(t *testing.T) {
 // TestConnectionsAge: a peer has to show its certificate again, at the latest
 // when it expires.
 func TestConnectionsAge(t *testing.T) {
-	effort.Long(t)
+	effort.Exhaustive(t)
 	t.Parallel() // it waits most of the time
 	ca := newAuthority(t)
 	aging := ca.config("a")

@@ -8,6 +8,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/swim-go/swim/internal/effort"
 )
 
 // mute returns an address to which connecting hangs: the queue of its listener
@@ -39,6 +41,7 @@ func mute(t *testing.T) string {
 }
 
 func TestUDPDialEndsEarly(t *testing.T) {
+	effort.Long(t)
 	for _, c := range []struct {
 		name string
 		end  func(u *UDP, cancel func())

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"testing"
+
+	"github.com/swim-go/swim/internal/effort"
 )
 
 // The truth table of precedence: for each pair of states, whether a claim a
@@ -89,6 +91,7 @@ func domain() []Member {
 }
 
 func TestSupersedesIsAStrictTotalOrder(t *testing.T) {
+	effort.Long(t)
 	all := domain()
 	for i := range all {
 		for j := range all {

@@ -7,6 +7,8 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"github.com/swim-go/swim/internal/effort"
 )
 
 const deployed = "../../ops/deploy/"
@@ -40,6 +42,7 @@ func TestDeployedFlagsExist(t *testing.T) {
 }
 
 func TestUnit(t *testing.T) {
+	effort.Long(t)
 	analyze, err := exec.LookPath("systemd-analyze")
 	if err != nil {
 		t.Skip("no systemd-analyze")

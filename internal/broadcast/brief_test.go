@@ -11,7 +11,7 @@ import (
 // A process joins, broadcasts and leaves within a moment. Most members have not heard
 // of it when it sends its broadcast.
 func TestWordsOfABriefMember(t *testing.T) {
-	effort.Long(t)
+	effort.Exhaustive(t)
 	for _, size := range []int{2, 6, 20, 60} {
 		for _, bytes := range []int{10, 30_000} {
 			for seed := range uint64(effort.Rounds(8, 20)) {

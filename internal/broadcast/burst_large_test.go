@@ -13,7 +13,7 @@ import (
 // Members fetch large broadcasts one after another. Those that have to wait for
 // their turn are not lost, and a sender that is faster waits.
 func TestBurstOfLargeOnesIsFetched(t *testing.T) {
-	effort.Long(t)
+	effort.Exhaustive(t)
 	for _, c := range []struct {
 		members, senders, count, bytes int
 		delay                          time.Duration

@@ -13,7 +13,7 @@ import (
 // different members in turn, so each member gets some early and the others late,
 // from relays.
 func TestBurst(t *testing.T) {
-	effort.Long(t)
+	effort.Exhaustive(t)
 	const count = 10_000
 	for _, size := range []int{3, 10} {
 		for _, loss := range []float64{0, 0.1} {

@@ -28,6 +28,7 @@ var contract = []struct {
 }
 
 func TestContract(t *testing.T) {
+	effort.Long(t)
 	text, err := os.ReadFile("doc.go")
 	if err != nil {
 		t.Fatal(err)

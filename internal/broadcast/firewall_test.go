@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/swim-go/swim/internal/effort"
 	"github.com/swim-go/swim/internal/sim"
 )
 
@@ -12,6 +13,7 @@ import (
 // that drops packets and lets streams pass. Each node still receives packets from
 // its own group.
 func TestBroadcastsPassPacketFirewalls(t *testing.T) {
+	effort.Exhaustive(t)
 	for _, size := range [][2]int{{1, 2}, {2, 2}, {3, 30}, {16, 16}} {
 		for _, row := range []struct {
 			age, worst time.Duration // of the firewall, and until a broadcast has reached all

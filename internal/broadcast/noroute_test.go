@@ -3,11 +3,14 @@ package broadcast_test
 import (
 	"testing"
 	"time"
+
+	"github.com/swim-go/swim/internal/effort"
 )
 
 // A member may have no route to an origin that has broadcast before. Then another
 // member says where it begins.
 func TestBroadcastsWithoutRouteToTheOrigin(t *testing.T) {
+	effort.Long(t)
 	for seed := range uint64(40) {
 		l := newLedger(t, seed)
 		l.cluster(6)

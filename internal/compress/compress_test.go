@@ -90,6 +90,7 @@ func checkSent(t *testing.T, plain, sent []byte) (form byte) {
 }
 
 func TestCompress(t *testing.T) {
+	effort.Long(t)
 	var forms [3]int // the number of messages in each, 0 being plain
 	for s := *seed; s < *seed+1500; s++ {
 		plain := random(rand.New(rand.NewPCG(s, 3)))

@@ -83,7 +83,7 @@ func TestBombsAreValidWithoutTheirFault(t *testing.T) {
 // TestBombsWithoutDecoder decompresses the bombs when there is no decoder yet:
 // its allocation does not depend on the frame.
 func TestBombsWithoutDecoder(t *testing.T) {
-	effort.Long(t)
+	effort.Exhaustive(t)
 	const decoderBytes = 64 << 10
 	for _, b := range bombs(t) {
 		message := []byte(b.data)
@@ -178,6 +178,7 @@ func TestFlippedBits(t *testing.T) {
 
 // TestSuffixes appends all values of one and of two bytes.
 func TestSuffixes(t *testing.T) {
+	effort.Long(t)
 	for name, message := range valid(t) {
 		var buf []byte
 		for suffix := range 1 << 16 {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/swim-go/swim/codec"
 	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/effort"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/internal/sim"
 	"github.com/swim-go/swim/wire"
@@ -150,6 +151,7 @@ func (p *pair) agree(size int) {
 
 // One comparison finds all differences, and its cost depends on their number.
 func TestComparisonCostsWhatDiffers(t *testing.T) {
+	effort.Long(t)
 	const rows = 998
 	for _, streams := range []bool{true, false} {
 		var base int
@@ -191,6 +193,7 @@ func updatesOf(table map[string]wire.Member) (updates []wire.Update) {
 
 // Loss, duplicates and small packets cost time but no rows.
 func TestComparisonsOnABadNetwork(t *testing.T) {
+	effort.Long(t)
 	for seed := range 8 {
 		p := newPair(t, seed%2 == 0)
 		p.s.Net.Loss, p.s.Net.Duplicate = 0.3, 0.3

@@ -16,12 +16,12 @@ import (
 // But failed members do not respond late, and do not keep this process from
 // running. After either sign, the node saves all that can wait:
 //
-//   - It probes one member in each period, and waits longer for responses.
+//   - It checks few members in each period, and waits longer for responses.
 //   - It gossips once in each interval, even if packets are full.
 //   - If it has many suspects, they wait for their last calls.
 type congestion struct {
 	until time.Duration
-	delay time.Duration // the longest one that a sign has shown
+	delay time.Duration // of the sign that lasts until then
 	// seqs has the last request number before this period, and the one before
 	// the previous period.
 	seqs [2]uint32
@@ -39,9 +39,12 @@ const (
 	maxDelayPeriods = 2
 	// manySuspects is the number of suspects from which on they wait.
 	manySuspects = 4
-	// maxHeldPeriods is the maximum age of a suspicion that waits. Failures have
-	// to be found in a cluster that is always overloaded, too.
-	maxHeldPeriods = 60
+	// A suspicion waits until it is heldPeriods and heldDelays times the delay
+	// old. Failures have to be found in a cluster that is always overloaded, too.
+	heldPeriods = 10
+	heldDelays  = 25
+	// congestedChecks replaces checksEach, for the same reason.
+	congestedChecks = 3
 )
 
 func (m *Machine) congested() bool { return m.now < m.congestion.until }
@@ -49,8 +52,10 @@ func (m *Machine) congested() bool { return m.now < m.congestion.until }
 // noteCongestion records a sign that responses may be late by delay.
 func (m *Machine) noteCongestion(delay time.Duration) {
 	c := &m.congestion
-	c.delay = min(max(delay, m.congestionDelay()), maxDelayPeriods*m.ProbeInterval)
-	c.until = m.now + congestionPeriods*m.ProbeInterval + congestionDelays*c.delay
+	delay = min(delay, maxDelayPeriods*m.ProbeInterval)
+	if until := m.now + congestionPeriods*m.ProbeInterval + congestionDelays*delay; until >= c.until {
+		c.until, c.delay = until, delay
+	}
 }
 
 // congestionDelay returns the time by which periods and timeouts are extended.
@@ -76,11 +81,12 @@ func (m *Machine) notePause(pause time.Duration) {
 func (c *congestion) beginPeriod(seq uint32) { c.seqs = [2]uint32{seq, c.seqs[0]} }
 
 // noteLate counts a response that no request waits for. Most are second responses
-// to one probe. And a single member that responds late was only paused itself.
-func (m *Machine) noteLate(seq uint32) {
+// to one probe. A stream is also late if its packets were lost, and a single member
+// if it was paused itself.
+func (m *Machine) noteLate(from Path, seq uint32) {
 	m.stats.MessagesLate++
 	c := &m.congestion
-	if seq > c.seqs[1] || m.in.from == wire.Self {
+	if seq > c.seqs[1] || from.Stream || m.in.from == wire.Self {
 		return
 	}
 	if c.late != wire.Self && c.late != m.in.from && m.now-c.lateAt < m.patience(m.ProbeInterval) {
@@ -92,11 +98,12 @@ func (m *Machine) noteLate(seq uint32) {
 // hold delays the next step of a suspicion during a congestion, and reports whether
 // it did.
 func (m *Machine) hold(s *suspicion) bool {
-	if !m.congested() || len(m.suspicions.heap) < manySuspects || m.now-s.began >= maxHeldPeriods*m.ProbeInterval {
+	latest := s.began + heldPeriods*m.ProbeInterval + heldDelays*m.congestion.delay
+	if !m.congested() || len(m.suspicions.heap) < manySuspects || m.now >= latest || m.table.rows[s.ref].refuses {
 		return false
 	}
 	m.stats.VerdictsPostponed++
-	s.calledAt, s.deadline = 0, m.congestion.until+m.ProbeTimeout+m.jitter(m.refutationTime())
+	s.calledAt, s.deadline = 0, min(m.congestion.until, latest)+m.ProbeTimeout+m.jitter(m.refutationTime())
 	m.schedule(s)
 	return true
 }

@@ -18,7 +18,7 @@ func numbered(n int) (names []string) {
 }
 
 // Silence makes a node check many members at once, unless it has a sign of overload.
-func TestCongestionEndsChecks(t *testing.T) {
+func TestCongestionLimitsChecks(t *testing.T) {
 	for _, test := range []struct {
 		name      string
 		sign      func(b *bench, old []core.Packet)
@@ -44,7 +44,7 @@ func TestCongestionEndsChecks(t *testing.T) {
 				return b.m.Stats().Probes - before
 			}
 			test.sign(b, old)
-			if n := probes(2900 * time.Millisecond); n <= 3 != test.congested {
+			if n := probes(2900 * time.Millisecond); n <= 12 != test.congested {
 				t.Errorf("%d probes in three periods of silence", n)
 			}
 			if n := probes(20 * time.Second); n < 50 {
@@ -57,16 +57,20 @@ func TestCongestionEndsChecks(t *testing.T) {
 // Many suspects wait while this process is starved, but not without end.
 func TestCongestionHoldsManySuspects(t *testing.T) {
 	for _, test := range []struct {
-		suspects    int
-		least, most time.Duration
-	}{{1, 0, 10 * time.Second}, {8, time.Minute, 90 * time.Second}} {
+		suspects           int
+		pause, least, most time.Duration
+	}{
+		{1, 2 * time.Second, 0, 10 * time.Second},
+		{8, 2 * time.Second, time.Minute, 70 * time.Second},
+		{8, 150 * time.Millisecond, 10 * time.Second, 25 * time.Second},
+	} {
 		b := newBench(t)
 		b.meet(append(numbered(20), "a", "b")...)
 		for _, name := range numbered(test.suspects) {
 			b.gossip("a", claim(name, 0, wire.Suspect, "a"), claim(name, 0, wire.Suspect, "b"))
 		}
 		for b.state("m0") != wire.Failed && b.now <= test.most {
-			b.m.Resumed(b.now, time.Second)
+			b.m.Resumed(b.now, test.pause)
 			b.keepWell(time.Second)
 			b.gossip("a")
 		}

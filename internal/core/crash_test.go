@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/effort"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/internal/sim"
 	"github.com/swim-go/swim/wire"
@@ -70,6 +71,7 @@ func TestEndOfAllOthersIsPrivate(t *testing.T) {
 // All members know of a crash within a fraction of a second. One that gossip
 // misses would need ten.
 func TestNewsOfACrashReachesAll(t *testing.T) {
+	effort.Long(t)
 	const size, crashes = 128, 60
 	s := sim.New(1)
 	clusterOf(t, s, size+crashes)

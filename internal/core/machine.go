@@ -157,7 +157,7 @@ func (m *Machine) Receive(now time.Duration, from Path, msg *wire.Message) {
 	case protocol.Ack:
 		m.receiveAck(from, msg)
 	case protocol.Nack:
-		m.receiveNack(msg)
+		m.receiveNack(from, msg)
 	case protocol.Sync:
 		m.receiveSync(from, msg)
 	case protocol.SyncReply:

@@ -71,7 +71,7 @@ func (m *Machine) checkMany() {
 	count, refused := checksEach, m.outage.refused
 	m.outage.refused = false
 	switch {
-	case m.solitude.alone, m.reception.unable, m.congested():
+	case m.solitude.alone, m.reception.unable:
 		return
 	case refused && m.silence() > refusedPeriods*m.ProbeInterval:
 		count = maxChecks // it may be the last one, and has to try each port to know
@@ -79,6 +79,9 @@ func (m *Machine) checkMany() {
 		count = min(1+m.table.peers()/8, checksEach)
 	case m.now >= m.outage.until:
 		return
+	}
+	if m.congested() && !refused { // the port of a slow member does not refuse
+		count = min(count, congestedChecks)
 	}
 	for _, ref := range slices.Clone(m.pickResponsive(count, wire.ForGossip, m.probe.ref)) {
 		m.check(ref)

@@ -279,7 +279,7 @@ func (m *Machine) receiveAck(from Path, msg *wire.Message) {
 		m.notePackets(m.in.from, false)
 	}
 	if !m.ackProbe(from, msg) && !m.ackRelay(msg) && !m.ackDeparture(msg) && !m.ackPing(from, msg) && msg.Seq < protocol.FirstWatchSeq {
-		m.noteLate(msg.Seq)
+		m.noteLate(from, msg.Seq)
 	}
 }
 
@@ -338,14 +338,14 @@ func (m *Machine) reportProbe(p *probe, took time.Duration) {
 	}
 }
 
-func (m *Machine) receiveNack(msg *wire.Message) {
+func (m *Machine) receiveNack(from Path, msg *wire.Message) {
 	if m.receiveCheckNack(msg) {
 		return
 	}
 	p := m.pendingProbe(msg.Seq)
 	i, asked := m.findRelay(p, msg.Sender.Name)
 	if !p.active || msg.Seq != p.seq || msg.Target != p.name || !asked {
-		m.noteLate(msg.Seq)
+		m.noteLate(from, msg.Seq)
 		return
 	}
 	p.nacked |= 1 << i

@@ -16,6 +16,7 @@ import (
 // after each cut. Members that never lost each other do not fail for each other,
 // and each one that was declared failed is told so.
 func TestRepeatedCuts(t *testing.T) {
+	effort.Long(t)
 	for _, test := range []struct{ size, side int }{{3, 1}, {5, 1}, {4, 2}, {5, 2}, {9, 2}, {9, 4}, {30, 10}} {
 		for seed := range uint64(effort.Rounds(5, 20)) {
 			t.Run(fmt.Sprint(test.size, test.side, seed), func(t *testing.T) {
@@ -66,6 +67,7 @@ func TestRepeatedCuts(t *testing.T) {
 // members on their own side. That remains possible at a node that has not missed
 // the accuser at all, so a few are allowed.
 func TestVerdictsDoNotCrossACut(t *testing.T) {
+	effort.Long(t)
 	const cuts, allowed = 20, 3
 	for _, test := range []struct {
 		size, side int

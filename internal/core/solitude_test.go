@@ -50,6 +50,7 @@ func (l *lastMember) wantAlone(t *testing.T, after time.Duration) {
 // The last member declares the others failed after 30 periods without a packet.
 // It reports its isolation before, and stays isolated.
 func TestLastMember(t *testing.T) {
+	effort.Long(t)
 	for _, size := range []int{2, 3, 12, 60} {
 		l := newLastMember(t, size, (*sim.Sim).Vanish)
 		l.Run(l.died + 29*time.Second)

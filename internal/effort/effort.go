@@ -1,5 +1,5 @@
 // Package effort sets how much the tests do: the short ones with go test
-// -short, all tests by default, and with all of their repetitions if
+// -short, most by default, and all with all of their repetitions if
 // SWIM_TESTS=all is set, as .ci/run does.
 package effort
 
@@ -14,6 +14,15 @@ func Long(t testing.TB) {
 	t.Helper()
 	if testing.Short() {
 		t.Skip("left out by -short")
+	}
+}
+
+// Exhaustive skips the rest of t unless SWIM_TESTS=all is set. It is for slow tests
+// of statistics and large sizes, and those that wait in real time.
+func Exhaustive(t testing.TB) {
+	t.Helper()
+	if !All() {
+		t.Skip("runs with SWIM_TESTS=all")
 	}
 }
 

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim"
+	"github.com/swim-go/swim/internal/effort"
 	"github.com/swim-go/swim/swimtest"
 )
 
@@ -15,6 +16,8 @@ import (
 // rolling update. It gets those broadcasts or is told of the gap. A member that
 // joins later is told of none.
 func TestGapsOfEndedProcesses(t *testing.T) {
+	effort.Long(t)
+	t.Parallel()
 	for _, how := range []string{"leaves", "is killed", "restarts"} {
 		for _, away := range []time.Duration{3 * time.Second, 25 * time.Second, 90 * time.Second} {
 			for cutOff := 1; cutOff <= 2; cutOff++ {

@@ -37,6 +37,7 @@ func within(limit time.Duration, ok func() bool) bool {
 // release.
 func TestMassDeath(t *testing.T) {
 	effort.Long(t)
+	t.Parallel()
 	for how, die := range map[string]func(*swimtest.Cluster, int){"hosts": (*swimtest.Cluster).Vanish, "processes": (*swimtest.Cluster).Kill} {
 		for _, v := range []struct{ size, survivors int }{{3, 1}, {5, 1}, {10, 2}, {30, 2}, {30, 3}, {60, 4}} {
 			t.Run(fmt.Sprintf("%d of %d survive, %s die", v.survivors, v.size, how), func(t *testing.T) {
@@ -91,6 +92,8 @@ func TestPacketsBlocked(t *testing.T) {
 // Half of the hosts vanish where only streams pass. Those to them hang, and must not
 // keep the living members from each other, however few streams a node may open.
 func TestHangingStreamsGiveWay(t *testing.T) {
+	effort.Long(t)
+	t.Parallel()
 	defer repeatable(t.Name())()
 	synctest.Test(t, func(t *testing.T) {
 		const size, gone = 16, 8
@@ -155,6 +158,8 @@ func TestLeaveEnds(t *testing.T) {
 // The node through which all others joined restarts within a moment. It has no
 // seeds, and all others know it.
 func TestFirstNodeRestarts(t *testing.T) {
+	effort.Long(t)
+	t.Parallel()
 	try(t, func(a *attempt) {
 		for down := range 10 {
 			synctest.Test(t, func(t *testing.T) {
@@ -261,6 +266,8 @@ func TestCutOffIsNotReady(t *testing.T) {
 // A member announces an address at which no other reaches it, such as that of a
 // container. It must not occupy the others.
 func TestWrongAdvertise(t *testing.T) {
+	effort.Long(t)
+	t.Parallel()
 	try(t, func(a *attempt) {
 		synctest.Test(t, func(t *testing.T) {
 			c := swimtest.NewCluster(t, 10, quiet)

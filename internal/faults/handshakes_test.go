@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim"
+	"github.com/swim-go/swim/internal/effort"
 	"github.com/swim-go/swim/transport"
 )
 
@@ -97,6 +98,8 @@ func (t handshaking) DialStream(ctx context.Context, to string) (net.Conn, error
 // Many processes start on a busy machine, and all connect to each other. Handshakes
 // must not cause more of them, and no process may be declared failed.
 func TestHandshakesOnABusyHost(t *testing.T) {
+	effort.Long(t)
+	t.Parallel()
 	for _, each := range []time.Duration{5 * time.Millisecond, 10 * time.Millisecond, 20 * time.Millisecond} {
 		t.Run(each.String(), func(t *testing.T) {
 			defer repeatable(t.Name())()

@@ -94,6 +94,7 @@ func TestLinkLocal(t *testing.T) {
 
 // The host of a node gets another address, and another one again.
 func TestHostAddressChanges(t *testing.T) {
+	effort.Exhaustive(t)
 	t.Parallel()
 	if !inNamespace(t) {
 		return

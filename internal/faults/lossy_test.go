@@ -15,7 +15,8 @@ import (
 // them for long because of that: it would accuse more healthy ones, and double the
 // traffic.
 func TestLossIsNoOutage(t *testing.T) {
-	effort.Long(t)
+	effort.Exhaustive(t)
+	t.Parallel()
 	defer repeatable(t.Name())()
 	synctest.Test(t, func(t *testing.T) {
 		const size, minutes = 30, 2

@@ -65,6 +65,7 @@ var failed = []string{
 
 func TestMatrix(t *testing.T) {
 	effort.Long(t)
+	t.Parallel()
 	if *only != "" {
 		run(t, *only)
 		return

@@ -248,6 +248,7 @@ func TestLayersMayEndTheirGoroutines(t *testing.T) {
 
 // The protocol cannot go on after that, and the node says why it has ended.
 func TestProtocolThatALayerEnds(t *testing.T) {
+	effort.Long(t)
 	var joined atomic.Bool
 	for name, layer := range map[string]func(*swim.Config){
 		"Selector in the loop":   func(c *swim.Config) { c.Selector = &endingSelector{next: trap{end: runtime.Goexit}} },

@@ -8,6 +8,8 @@ import (
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
+
+	"github.com/swim-go/swim/internal/effort"
 )
 
 // sender is the other end of a stream that a frame arrives on.
@@ -78,6 +80,7 @@ func TestUnopenedFramesShareABudget(t *testing.T) {
 
 // One frame of the maximum size fits, whatever that is.
 func TestLargestFrameFitsIntoTheBudget(t *testing.T) {
+	effort.Long(t)
 	for _, size := range []int{minUnopenedBytes - 1, 9_000_000, 12 << 20, 16 << 20, 16<<20 + 1} {
 		u := newUnopened(size, new(atomic.Uint64))
 		s := u.arrive("a", size)

@@ -193,6 +193,7 @@ func (c *town) wantAllAlive() {
 }
 
 func TestLivingProcessIsNoCrash(t *testing.T) {
+	effort.Long(t)
 	const victim = "n3"
 	for name, happen := range map[string]func(c *town){
 		"proxy restarts": func(c *town) {
@@ -292,6 +293,7 @@ func TestRestartedProxyIsCheap(t *testing.T) {
 // each member from most of the others. At twice the loss, ordinary probes declare a
 // living member failed once in some hundred runs, as without watches.
 func TestRandomWallsAreNoCrash(t *testing.T) {
+	effort.Long(t)
 	for seed := range uint64(effort.Rounds(10, 1000)) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			bubble(t, func(t *testing.T, n network) {

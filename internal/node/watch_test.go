@@ -16,6 +16,7 @@ import (
 // A process that ends is known to all others within a fraction of a second, also
 // if half of them end at the same time.
 func TestCrashIsKnownAtOnce(t *testing.T) {
+	effort.Long(t)
 	for _, c := range []struct {
 		size, ended int
 		within      time.Duration
@@ -123,6 +124,7 @@ func (l *lives) check() {
 
 // Half of the processes are replaced at once.
 func TestRestartAtOnceIsNoCrash(t *testing.T) {
+	effort.Long(t)
 	size := 20
 	if effort.All() {
 		size = 1000

@@ -66,7 +66,7 @@ func membershipUnder(t *testing.T, perSecond int) (s spread, total broadcast.Sta
 // A thousand broadcasts a second in a large cluster: each node receives each one once, the
 // queues stay short, and changes of members spread as fast as without broadcasts.
 func TestAThousandBroadcastsASecondDelayNoClaims(t *testing.T) {
-	effort.Long(t)
+	effort.Exhaustive(t)
 	quiet, _ := membershipUnder(t, 0)
 	busy, total := membershipUnder(t, 1000)
 	t.Logf("a change of metadata took %v, without broadcasts %v; a crash %v, without %v", busy.update, quiet.update, busy.failure, quiet.failure)
@@ -80,6 +80,7 @@ func TestAThousandBroadcastsASecondDelayNoClaims(t *testing.T) {
 
 // All members change all the time, and broadcasts still arrive.
 func TestAStormOfClaimsDelaysNoBroadcasts(t *testing.T) {
+	effort.Long(t)
 	s := talking(3)
 	cluster(s, 32)
 	s.Run(15 * time.Second)
@@ -221,7 +222,7 @@ func TestReliableSends(t *testing.T) {
 
 // If more members send than fit one comparison, they take turns.
 func TestBroadcastsOfManyOrigins(t *testing.T) {
-	effort.Long(t)
+	effort.Exhaustive(t)
 	s := talking(19)
 	cluster(s, 150)
 	s.Run(10 * time.Second)

@@ -125,7 +125,7 @@ func chatter(a *audience, perSecond int, from, until time.Duration, bytes int) {
 // 64 nodes send 200 broadcasts a second for five seconds, on a network that loses a tenth of
 // the packets and duplicates a tenth. Each node receives each one once, in order.
 func TestBroadcastsReachAllOnce(t *testing.T) {
-	effort.Long(t)
+	effort.Exhaustive(t)
 	for seed := range uint64(effort.Rounds(1, 2)) {
 		s := talking(seed)
 		cluster(s, 64)

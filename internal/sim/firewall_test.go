@@ -28,7 +28,7 @@ func firewalls(size int) map[string]func(from, to string) bool {
 // network. No healthy member is declared failed, and what happens to the others is known
 // to all.
 func TestFirewalls(t *testing.T) {
-	effort.Long(t)
+	effort.Exhaustive(t)
 	for _, dropped := range []string{"packets", "streams"} {
 		for _, size := range []int{4, 11, 40} {
 			for where, firewall := range firewalls(size) {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/effort"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/wire"
 )
@@ -31,6 +32,7 @@ func post(s *Sim, from, to *Node, n int, stream bool) uint64 {
 }
 
 func TestLossAndDuplication(t *testing.T) {
+	effort.Long(t)
 	for _, test := range []struct {
 		what        string
 		spoil       func(n *Network)

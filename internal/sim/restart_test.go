@@ -10,6 +10,7 @@ import (
 // TestRestartWithoutSeeds: the node through which all others joined restarts at once,
 // and has nobody to join. The first member that pings it brings it back.
 func TestRestartWithoutSeeds(t *testing.T) {
+	effort.Long(t)
 	for _, streams := range []bool{true, false} {
 		for _, size := range []int{2, 5, 10, 40} {
 			for seed := range uint64(effort.Rounds(3, 10)) {

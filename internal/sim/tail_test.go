@@ -15,7 +15,7 @@ import (
 // all failures takes less than twice as long as the median until all know of it. Without
 // neighbours that probe each other (see core/neighbour.go), it takes three times as long.
 func TestFailuresHaveNoLongTail(t *testing.T) {
-	effort.Long(t)
+	effort.Exhaustive(t)
 	for _, size := range []int{8, 32, 128} {
 		var times []time.Duration
 		for seed := range effort.Rounds(20, 50) {

@@ -105,6 +105,7 @@ func TestHealthyClusterHasNoFindings(t *testing.T) {
 
 // Each kind of failure is named, from the view of any member.
 func TestExamineNamesWhatIsWrong(t *testing.T) {
+	effort.Long(t)
 	bubble(t, 8, nil, func(t *testing.T, c *cluster) {
 		time.Sleep(time.Minute)
 		c.Network.Cut([]string{"node-1"}, []string{"node-2"})
@@ -127,6 +128,7 @@ func TestExamineNamesWhatIsWrong(t *testing.T) {
 // After a repair, the pings of Examine clear a bad link at once. Probes would
 // need some more minutes.
 func TestRepairedLinkIsGoodAtOnce(t *testing.T) {
+	effort.Long(t)
 	bubble(t, 8, nil, func(t *testing.T, c *cluster) {
 		c.Network.Cut([]string{"node-1"}, []string{"node-2"})
 		c.Await("probes notice it", func() bool { return c.Nodes[1].Stats().DegradedLinks == 1 })

@@ -59,7 +59,7 @@ func packets(b *bench) error {
 			}
 		}
 	}
-	return b.compare("packet", "ping", subject{"the benchmark alone", newEcho})
+	return b.compare("packet", "ping", subject{"the benchmark alone", newEcho}, subject{"the node of swim alone", newSwimBacklog})
 }
 
 // echo answers each packet without a node. Its cost is that of the benchmark, which

@@ -1,6 +1,8 @@
 package micro
 
 import (
+	"errors"
+	"sync/atomic"
 	"time"
 
 	"github.com/swim-go/swim"
@@ -19,6 +21,7 @@ type swimExchange struct {
 	node     *swim.Node
 	port     *swimPort
 	answers  chan struct{}
+	silent   atomic.Int64 // the number of next answers that are only counted
 	inFlight int
 	sealed   bool
 	message  []byte // encoded
@@ -58,7 +61,12 @@ func newSwimExchange(v variant, t traffic) (_ task, err error) {
 		config.Disseminator = new(endless)
 	}
 	x.envelope = envelope.New("", sealer)
-	x.port.out, x.port.prompt = func([]byte) { x.answers <- struct{}{} }, true
+	x.port.prompt = true
+	x.port.out = func([]byte) {
+		if x.silent.Add(-1) < 0 {
+			x.answers <- struct{}{}
+		}
+	}
 	if x.node, err = swim.Start(config); err != nil {
 		return nil, err
 	}
@@ -143,4 +151,30 @@ func (x *swimExchange) end() error {
 	err := swimDrops(x.node)
 	_ = x.node.Close() // the transport belongs to the benchmark
 	return err
+}
+
+// swimBacklog is an exchange in which pings wait for the node, as in a socket. So
+// the benchmark switches goroutines once for many of them.
+type swimBacklog struct{ *swimExchange }
+
+func newSwimBacklog() (task, error) {
+	x, err := newSwimExchange(variants[0], traffics[0])
+	if err != nil {
+		return nil, err
+	}
+	return swimBacklog{x.(*swimExchange)}, nil
+}
+
+func (x swimBacklog) run(n int) error {
+	for ; n > 0; n -= maxInFlight {
+		pings := min(n, maxInFlight)
+		x.silent.Store(int64(pings - 1))
+		x.port.in <- arrival{x.packets[0], peerAddr, pings - 1}
+		select {
+		case <-x.answers:
+		case <-time.After(patience):
+			return errors.New("not all pings were answered")
+		}
+	}
+	return nil
 }

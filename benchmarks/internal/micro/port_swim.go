@@ -21,6 +21,8 @@ type swimPort struct {
 	out func(p []byte)
 	// prompt reports that out never waits for another node.
 	prompt bool
+	// last is the packet that was read last.
+	last arrival
 	// dial opens a stream to any address.
 	dial   func() net.Conn
 	closed chan struct{}
@@ -29,8 +31,9 @@ type swimPort struct {
 
 // arrival is a packet that comes in.
 type arrival struct {
-	packet []byte
-	from   string
+	packet  []byte
+	from    string
+	repeats int // the number of times that it arrives again at once
 }
 
 func newSwimPort(addr string) *swimPort {
@@ -43,8 +46,13 @@ func newSwimPort(addr string) *swimPort {
 func (p *swimPort) Addr() string { return p.addr }
 
 func (p *swimPort) ReadPacket(b []byte) (int, string, error) {
+	if p.last.repeats > 0 {
+		p.last.repeats--
+		return copy(b, p.last.packet), p.last.from, nil
+	}
 	select {
 	case a := <-p.in:
+		p.last = a
 		return copy(b, a.packet), a.from, nil
 	case <-p.closed:
 		return 0, "", net.ErrClosed
@@ -83,7 +91,7 @@ func (p *swimPort) Close() error {
 // push hands in a packet, and returns when the node has received it.
 func (p *swimPort) push(packet []byte, from string, end <-chan time.Time) error {
 	select {
-	case p.in <- arrival{packet, from}:
+	case p.in <- arrival{packet: packet, from: from}:
 		return nil
 	case <-p.closed:
 		return net.ErrClosed

@@ -3,7 +3,7 @@
 // member may be reported as failed, and no broadcast may be lost.
 //
 //	go run ./upgrade                  from the newest tag
-//	go run ./upgrade -from 1f0c28d    from a commit, in about 10 seconds
+//	go run ./upgrade -from e29c742    from a commit, in about 10 seconds
 package main
 
 import (

@@ -79,3 +79,17 @@ func TestCongestionHoldsManySuspects(t *testing.T) {
 		}
 	}
 }
+
+// A guest gets each update of a packet as a message. With a response to each, the
+// gossip of a suspect would come back as dozens of packets.
+func TestGuestDoesNotAnswerEachUpdate(t *testing.T) {
+	for guest, want := range map[bool]int{false: 1, true: 0} {
+		b := newBench(t, func(c *core.Config) { c.Guest = guest })
+		b.meet("a", "b", "c")
+		b.gossip("a", claim("b", 0, wire.Suspect, "a"))
+		b.gossip("b", claim("c", 0, wire.Alive, ""))
+		if len(b.packets) != want {
+			t.Errorf("guest %v: %d responses, want %d", guest, len(b.packets), want)
+		}
+	}
+}

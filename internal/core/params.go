@@ -58,8 +58,9 @@ type Params struct {
 	// protocol need it: they have no digests, so an update that gossip misses
 	// waits for the next sync.
 	SpreadLists bool
-	// Guest follows three rules of another protocol: a sync exchanges whole
+	// Guest follows the rules of another protocol: a sync exchanges whole
 	// lists, no sync is deferred, and only the packet limits an ack's payload.
+	// Gossip keeps its interval, uses no streams, and corrects no sender.
 	Guest bool
 	// HealthMax is Lifeguard's S: the maximum factor by which a node that
 	// seems slow extends its own probe interval and timeout. 0 turns that off.

@@ -95,7 +95,7 @@ func (m *Machine) receivePing(from Path, msg *wire.Message) {
 	}
 	m.addCorrections(ack, &msg.Sender)
 	if from.Stream { // packets with the news may not reach the sender
-		if !m.wasPaused() { // otherwise it may just have waited for this node
+		if !m.wasPaused() && !m.congested() { // otherwise it may just have waited for this node
 			m.notePackets(m.in.from, true)
 		}
 		m.listNewer(msg.Updates)
@@ -120,6 +120,9 @@ func (m *Machine) correctSender(from Path, msg *wire.Message) {
 		return
 	}
 	_, accused := m.accusationOf(&msg.Sender)
+	if m.Guest && msg.Kind == protocol.Gossip {
+		accused = false // each update of a packet is a message, and would get a response
+	}
 	if m.in.wrongAboutUs || accused && !m.in.aboutUs {
 		answer := m.newResponse(from, protocol.Gossip)
 		if m.addCorrections(answer, &msg.Sender); len(answer.Updates) == 0 {

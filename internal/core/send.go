@@ -211,7 +211,7 @@ func (m *Machine) gossip() {
 		if waiting == 0 {
 			break
 		}
-		if m.blocksPackets(ref) {
+		if m.blocksPackets(ref) && !m.Guest { // the ping of a guest has no space for updates
 			m.piggyback(m.pingStream(ref, m.nextSeq()))
 			full = false // streams cost more, and hold more
 			continue
@@ -225,7 +225,7 @@ func (m *Machine) gossip() {
 		bytes += size
 		full = full && len(msg.Updates) < waiting && size > m.cfg.PacketBytes/2
 	}
-	if full && bytes > 0 && !m.congested() { // a slow node, or one in a busy network, sends less
+	if full && bytes > 0 && !m.congested() && !m.Guest { // a slow node, or one in a busy network, sends less
 		m.pace.full = m.health.scale(max(m.GossipInterval/quickRounds, time.Duration(bytes)*time.Second/maxGossipRate))
 	}
 	m.pace.quick = max(m.pace.quick-1, 0)

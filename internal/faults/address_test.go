@@ -17,7 +17,6 @@ import (
 // while the first cluster still regards the members as alive.
 func TestAddressTakenOver(t *testing.T) {
 	effort.Long(t)
-	t.Parallel()
 	for _, size := range []int{2, 5, 12} {
 		for _, after := range []time.Duration{0, 700 * time.Millisecond, 3 * time.Second, 20 * time.Second} {
 			t.Run(fmt.Sprint(size, " members after ", after), func(t *testing.T) {

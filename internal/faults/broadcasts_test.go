@@ -127,7 +127,6 @@ func await(t *testing.T, heard chan string, want int) {
 // over streams.
 func TestLastWords(t *testing.T) {
 	effort.Long(t)
-	t.Parallel()
 	nodes, heard := gather(t, 6, nil)
 	runs := effort.Rounds(4, 12)
 	for run := range runs {
@@ -153,7 +152,6 @@ func TestLastWords(t *testing.T) {
 // sender. Broadcasts are repaired all the same.
 func TestBroadcastsOverTCP(t *testing.T) {
 	effort.Long(t)
-	t.Parallel()
 	const size, sent = 12, 120
 	nodes, heard := gather(t, size, func(string) swim.Transport {
 		tcp, err := transport.ListenTCP(transport.TCPConfig{Bind: "127.0.0.1:0"})

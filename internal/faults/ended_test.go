@@ -17,7 +17,6 @@ import (
 // joins later is told of none.
 func TestGapsOfEndedProcesses(t *testing.T) {
 	effort.Long(t)
-	t.Parallel()
 	for _, how := range []string{"leaves", "is killed", "restarts"} {
 		for _, away := range []time.Duration{3 * time.Second, 25 * time.Second, 90 * time.Second} {
 			for cutOff := 1; cutOff <= 2; cutOff++ {

@@ -37,21 +37,19 @@ func within(limit time.Duration, ok func() bool) bool {
 // release.
 func TestMassDeath(t *testing.T) {
 	effort.Long(t)
-	t.Parallel()
 	for how, die := range map[string]func(*swimtest.Cluster, int){"hosts": (*swimtest.Cluster).Vanish, "processes": (*swimtest.Cluster).Kill} {
 		for _, v := range []struct{ size, survivors int }{{3, 1}, {5, 1}, {10, 2}, {30, 2}, {30, 3}, {60, 4}} {
 			t.Run(fmt.Sprintf("%d of %d survive, %s die", v.survivors, v.size, how), func(t *testing.T) {
-				try(t, func(a *attempt) {
-					synctest.Test(t, func(t *testing.T) {
-						massDeath(t, a, v.size, v.survivors, die)
-					})
+				defer repeatable(t, t.Name())()
+				synctest.Test(t, func(t *testing.T) {
+					massDeath(t, v.size, v.survivors, die)
 				})
 			})
 		}
 	}
 }
 
-func massDeath(t *testing.T, a *attempt, size, survivors int, die func(*swimtest.Cluster, int)) {
+func massDeath(t *testing.T, size, survivors int, die func(*swimtest.Cluster, int)) {
 	c := swimtest.NewCluster(t, size, quiet)
 	time.Sleep(20 * time.Second)
 	for i := survivors; i < size; i++ {
@@ -65,27 +63,26 @@ func massDeath(t *testing.T, a *attempt, size, survivors int, die func(*swimtest
 		}
 		return true
 	}) {
-		a.Errorf("a minute later a survivor lists %d members, %d of them alive; want %d",
+		t.Errorf("a minute later a survivor lists %d members, %d of them alive; want %d",
 			len(c.Nodes[0].Members()), len(c.Nodes[0].Members(swim.Alive)), survivors)
 	}
 }
 
 // A firewall drops UDP and lets TCP pass. Failures are still detected.
 func TestPacketsBlocked(t *testing.T) {
-	try(t, func(a *attempt) {
-		synctest.Test(t, func(t *testing.T) {
-			net := transport.NewMemoryNetwork(1)
-			listen := func(i int, cfg *swim.Config) {
-				quiet(i, cfg)
-				cfg.Transport, _ = net.Listen(fmt.Sprint("10.0.0.", i+1, ":7946"))
-			}
-			c := swimtest.NewCluster(t, 5, listen)
-			net.SetFaults(transport.Faults{Loss: 1}) // of packets; streams work
-			c.Kill(4)
-			if !within(time.Minute, func() bool { return sees(c.Nodes[0], 4) }) {
-				a.Errorf("a minute after its death a member is still listed")
-			}
-		})
+	defer repeatable(t, t.Name())()
+	synctest.Test(t, func(t *testing.T) {
+		net := transport.NewMemoryNetwork(1)
+		listen := func(i int, cfg *swim.Config) {
+			quiet(i, cfg)
+			cfg.Transport, _ = net.Listen(fmt.Sprint("10.0.0.", i+1, ":7946"))
+		}
+		c := swimtest.NewCluster(t, 5, listen)
+		net.SetFaults(transport.Faults{Loss: 1}) // of packets; streams work
+		c.Kill(4)
+		if !within(time.Minute, func() bool { return sees(c.Nodes[0], 4) }) {
+			t.Errorf("a minute after its death a member is still listed")
+		}
 	})
 }
 
@@ -93,8 +90,7 @@ func TestPacketsBlocked(t *testing.T) {
 // keep the living members from each other, however few streams a node may open.
 func TestHangingStreamsGiveWay(t *testing.T) {
 	effort.Long(t)
-	t.Parallel()
-	defer repeatable(t.Name())()
+	defer repeatable(t, t.Name())()
 	synctest.Test(t, func(t *testing.T) {
 		const size, gone = 16, 8
 		net := transport.NewMemoryNetwork(1)
@@ -135,21 +131,20 @@ func TestHangingStreamsGiveWay(t *testing.T) {
 func TestLeaveEnds(t *testing.T) {
 	for _, size := range []int{2, 3, 5} {
 		t.Run(fmt.Sprint(size), func(t *testing.T) {
-			try(t, func(a *attempt) {
-				synctest.Test(t, func(t *testing.T) {
-					c := swimtest.NewCluster(t, size, quiet)
-					time.Sleep(5 * time.Second)
-					for i := 1; i < size; i++ {
-						c.Kill(i)
-					}
-					ctx, cancel := context.WithTimeout(t.Context(), time.Hour)
-					defer cancel()
-					began := time.Now()
-					err := c.Nodes[0].Leave(ctx)
-					if took := time.Since(began); took > 5*time.Second {
-						a.Errorf("Leave took %v: %v", took, err)
-					}
-				})
+			defer repeatable(t, t.Name())()
+			synctest.Test(t, func(t *testing.T) {
+				c := swimtest.NewCluster(t, size, quiet)
+				time.Sleep(5 * time.Second)
+				for i := 1; i < size; i++ {
+					c.Kill(i)
+				}
+				ctx, cancel := context.WithTimeout(t.Context(), time.Hour)
+				defer cancel()
+				began := time.Now()
+				err := c.Nodes[0].Leave(ctx)
+				if took := time.Since(began); took > 5*time.Second {
+					t.Errorf("Leave took %v: %v", took, err)
+				}
 			})
 		})
 	}
@@ -159,24 +154,22 @@ func TestLeaveEnds(t *testing.T) {
 // seeds, and all others know it.
 func TestFirstNodeRestarts(t *testing.T) {
 	effort.Long(t)
-	t.Parallel()
-	try(t, func(a *attempt) {
-		for down := range 10 {
-			synctest.Test(t, func(t *testing.T) {
-				c := swimtest.NewCluster(t, 10, quiet)
-				time.Sleep(time.Minute + time.Duration(down)*170*time.Millisecond)
-				addr := c.Nodes[0].Local().Addr
-				c.Kill(0)
-				time.Sleep(200 * time.Millisecond)
-				n := start(t, c.Network, addr, swim.Config{Name: "node-0"})
-				// Each of the others pings it once in nine periods, and the first
-				// ping may be the ninth.
-				if !within(10*time.Second, func() bool { return sees(n, 10) }) {
-					a.Errorf("10 s after its restart it knows %d of 10 members", len(n.Members()))
-				}
-			})
-		}
-	})
+	defer repeatable(t, t.Name())()
+	for down := range 10 {
+		synctest.Test(t, func(t *testing.T) {
+			c := swimtest.NewCluster(t, 10, quiet)
+			time.Sleep(time.Minute + time.Duration(down)*170*time.Millisecond)
+			addr := c.Nodes[0].Local().Addr
+			c.Kill(0)
+			time.Sleep(200 * time.Millisecond)
+			n := start(t, c.Network, addr, swim.Config{Name: "node-0"})
+			// Each of the others pings it once in nine periods, and the first
+			// ping may be the ninth.
+			if !within(10*time.Second, func() bool { return sees(n, 10) }) {
+				t.Errorf("10 s after its restart it knows %d of 10 members", len(n.Members()))
+			}
+		})
+	}
 }
 
 // start starts a node that ends with the test.
@@ -198,42 +191,40 @@ func start(t *testing.T, net *transport.MemoryNetwork, addr string, cfg swim.Con
 
 // Most addresses in DNS are those of containers that are gone.
 func TestStaleSeeds(t *testing.T) {
-	try(t, func(a *attempt) {
-		synctest.Test(t, func(t *testing.T) {
-			c := swimtest.NewCluster(t, 5, quiet)
-			var seeds []string
-			for i := range 295 {
-				seeds = append(seeds, fmt.Sprint("gone-", i))
-			}
-			for _, n := range c.Nodes {
-				seeds = append(seeds, n.Local().Addr)
-			}
-			c.Network.Isolate(seeds[:295]...) // they do not respond
-			n := start(t, c.Network, "late", swim.Config{Name: "late", Seeds: seeds})
-			if !within(20*time.Second, func() bool { return sees(n, 6) }) {
-				a.Errorf("20 s after its start it knows %d of 6 members", len(n.Members()))
-			}
-		})
+	defer repeatable(t, t.Name())()
+	synctest.Test(t, func(t *testing.T) {
+		c := swimtest.NewCluster(t, 5, quiet)
+		var seeds []string
+		for i := range 295 {
+			seeds = append(seeds, fmt.Sprint("gone-", i))
+		}
+		for _, n := range c.Nodes {
+			seeds = append(seeds, n.Local().Addr)
+		}
+		c.Network.Isolate(seeds[:295]...) // they do not respond
+		n := start(t, c.Network, "late", swim.Config{Name: "late", Seeds: seeds})
+		if !within(20*time.Second, func() bool { return sees(n, 6) }) {
+			t.Errorf("20 s after its start it knows %d of 6 members", len(n.Members()))
+		}
 	})
 }
 
 // The two members are behind translators that do not let them reach their own
 // public addresses.
 func TestPairWithoutHairpin(t *testing.T) {
-	try(t, func(a *attempt) {
-		synctest.Test(t, func(t *testing.T) {
-			net := transport.NewMemoryNetwork(3)
-			c := swimtest.NewCluster(t, 2, func(i int, cfg *swim.Config) {
-				quiet(i, cfg)
-				m, _ := net.Listen(cfg.Name)
-				cfg.Transport = noHairpin{m}
-			})
-			time.Sleep(10 * time.Second)
-			c.Kill(1)
-			if !within(time.Minute, func() bool { return sees(c.Nodes[0], 1) }) {
-				a.Errorf("a minute after its death the other member is still listed")
-			}
+	defer repeatable(t, t.Name())()
+	synctest.Test(t, func(t *testing.T) {
+		net := transport.NewMemoryNetwork(3)
+		c := swimtest.NewCluster(t, 2, func(i int, cfg *swim.Config) {
+			quiet(i, cfg)
+			m, _ := net.Listen(cfg.Name)
+			cfg.Transport = noHairpin{m}
 		})
+		time.Sleep(10 * time.Second)
+		c.Kill(1)
+		if !within(time.Minute, func() bool { return sees(c.Nodes[0], 1) }) {
+			t.Errorf("a minute after its death the other member is still listed")
+		}
 	})
 }
 
@@ -248,18 +239,17 @@ func (t noHairpin) WritePacket(p []byte, to string) error {
 
 // Ready reports the present state: a node that receives nothing is not ready.
 func TestCutOffIsNotReady(t *testing.T) {
-	try(t, func(a *attempt) {
-		synctest.Test(t, func(t *testing.T) {
-			c := swimtest.NewCluster(t, 3, quiet)
-			time.Sleep(10 * time.Second)
-			c.Partition([]int{0, 1}, []int{2})
-			time.Sleep(30 * time.Second)
-			ctx, cancel := context.WithTimeout(t.Context(), time.Second)
-			defer cancel()
-			if err := c.Nodes[2].Ready(ctx); err == nil {
-				a.Errorf("ready, while Stats().Isolated is %v", c.Nodes[2].Stats().Isolated)
-			}
-		})
+	defer repeatable(t, t.Name())()
+	synctest.Test(t, func(t *testing.T) {
+		c := swimtest.NewCluster(t, 3, quiet)
+		time.Sleep(10 * time.Second)
+		c.Partition([]int{0, 1}, []int{2})
+		time.Sleep(30 * time.Second)
+		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+		defer cancel()
+		if err := c.Nodes[2].Ready(ctx); err == nil {
+			t.Errorf("ready, while Stats().Isolated is %v", c.Nodes[2].Stats().Isolated)
+		}
 	})
 }
 
@@ -267,34 +257,32 @@ func TestCutOffIsNotReady(t *testing.T) {
 // container. It must not occupy the others.
 func TestWrongAdvertise(t *testing.T) {
 	effort.Long(t)
-	t.Parallel()
-	try(t, func(a *attempt) {
-		synctest.Test(t, func(t *testing.T) {
-			c := swimtest.NewCluster(t, 10, quiet)
-			c.Start(func(i int, cfg *swim.Config) {
-				quiet(i, cfg)
-				cfg.Advertise = "172.17.0.2:7946"
-			})
-			time.Sleep(time.Minute)
-			changes := 0
-			var mu sync.Mutex
-			go func() {
-				for range c.Nodes[0].Events(t.Context()) {
-					mu.Lock()
-					changes++
-					mu.Unlock()
-				}
-			}()
-			synctest.Wait()
-			mu.Lock()
-			before := changes
-			mu.Unlock()
-			time.Sleep(10 * time.Minute)
-			mu.Lock()
-			defer mu.Unlock()
-			if changes-before > 10 {
-				a.Errorf("%d events about it within ten minutes", changes-before)
-			}
+	defer repeatable(t, t.Name())()
+	synctest.Test(t, func(t *testing.T) {
+		c := swimtest.NewCluster(t, 10, quiet)
+		c.Start(func(i int, cfg *swim.Config) {
+			quiet(i, cfg)
+			cfg.Advertise = "172.17.0.2:7946"
 		})
+		time.Sleep(time.Minute)
+		changes := 0
+		var mu sync.Mutex
+		go func() {
+			for range c.Nodes[0].Events(t.Context()) {
+				mu.Lock()
+				changes++
+				mu.Unlock()
+			}
+		}()
+		synctest.Wait()
+		mu.Lock()
+		before := changes
+		mu.Unlock()
+		time.Sleep(10 * time.Minute)
+		mu.Lock()
+		defer mu.Unlock()
+		if changes-before > 10 {
+			t.Errorf("%d events about it within ten minutes", changes-before)
+		}
 	})
 }

@@ -99,10 +99,9 @@ func (t handshaking) DialStream(ctx context.Context, to string) (net.Conn, error
 // must not cause more of them, and no process may be declared failed.
 func TestHandshakesOnABusyHost(t *testing.T) {
 	effort.Long(t)
-	t.Parallel()
 	for _, each := range []time.Duration{5 * time.Millisecond, 10 * time.Millisecond, 20 * time.Millisecond} {
 		t.Run(each.String(), func(t *testing.T) {
-			defer repeatable(t.Name())()
+			defer repeatable(t, t.Name())()
 			synctest.Test(t, func(t *testing.T) { startOnBusyHost(t, each) })
 		})
 	}

@@ -57,7 +57,6 @@ func ip(t *testing.T, format string, args ...any) {
 // Nodes have link-local addresses, which contain the name of an interface. Peers may
 // have another name for it.
 func TestLinkLocal(t *testing.T) {
-	t.Parallel()
 	if !inNamespace(t) {
 		return
 	}
@@ -95,7 +94,6 @@ func TestLinkLocal(t *testing.T) {
 // The host of a node gets another address, and another one again.
 func TestHostAddressChanges(t *testing.T) {
 	effort.Exhaustive(t)
-	t.Parallel()
 	if !inNamespace(t) {
 		return
 	}

@@ -16,8 +16,7 @@ import (
 // traffic.
 func TestLossIsNoOutage(t *testing.T) {
 	effort.Exhaustive(t)
-	t.Parallel()
-	defer repeatable(t.Name())()
+	defer repeatable(t, t.Name())()
 	synctest.Test(t, func(t *testing.T) {
 		const size, minutes = 30, 2
 		net := transport.NewMemoryNetwork(1)

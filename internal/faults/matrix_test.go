@@ -65,7 +65,6 @@ var failed = []string{
 
 func TestMatrix(t *testing.T) {
 	effort.Long(t)
-	t.Parallel()
 	if *only != "" {
 		run(t, *only)
 		return
@@ -84,9 +83,7 @@ func run(t *testing.T, text string) {
 	if *only != "" {
 		log = t.Logf
 	}
-	try(t, func(a *attempt) {
-		for _, problem := range Run(t, c, log).Problems {
-			a.Errorf("%s\nreplay: go test ./internal/faults -run TestMatrix -v -case %v", problem, c)
-		}
-	})
+	for _, problem := range Run(t, c, log).Problems {
+		t.Errorf("%s\nreplay: go test ./internal/faults -run TestMatrix -v -case %v", problem, c)
+	}
 }

@@ -57,7 +57,7 @@ type story struct {
 // Run runs a case in a bubble of its own. log receives all that its members see.
 // Only one case can run at a time: see repeatable.
 func Run(t *testing.T, c Case, log func(format string, args ...any)) Result {
-	defer repeatable(c.String())()
+	defer repeatable(t, c.String())()
 	s := &story{
 		Case: c, log: log, running: make(map[string]*process),
 		rng: rand.New(rand.NewPCG(c.Seed, uint64(c.Members))),
@@ -76,7 +76,10 @@ func Run(t *testing.T, c Case, log func(format string, args ...any)) Result {
 // repeatable makes a seed give nearly the same run each time, also on a busy
 // machine, until end is called: nodes draw their seeds from crypto/rand, and on one
 // processor goroutines take turns. The choices of select statements stay random.
-func repeatable(seed string) (end func()) {
+//
+// That changes the whole process, so t must not be a parallel test.
+func repeatable(t *testing.T, seed string) (end func()) {
+	t.Setenv("SWIM_FAULTS_SEED", seed) // panics in a parallel test
 	reader, processors := cryptorand.Reader, runtime.GOMAXPROCS(1)
 	cryptorand.Reader = rand.NewChaCha8(sha256.Sum256([]byte(seed)))
 	return func() {

@@ -39,7 +39,7 @@ func none(string) bool { return false }
 func translate(t *testing.T, name string, passes func(from string) bool, test func(t *testing.T, x *translator)) {
 	effort.Long(t)
 	t.Run(name, func(t *testing.T) {
-		defer repeatable(t.Name())()
+		defer repeatable(t, t.Name())()
 		synctest.Test(t, func(t *testing.T) {
 			x := &translator{
 				t: t, net: transport.NewMemoryNetwork(1), log: new(logText), passes: passes,

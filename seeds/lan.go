@@ -32,6 +32,7 @@ const (
 )
 
 var (
+	// The port is far from 7946, because further nodes on a host take 7947 and up.
 	lanGroup = &net.UDPAddr{IP: net.IPv4(239, 255, 77, 46), Port: 27946}
 	magic    = []byte("swim LAN")
 

@@ -199,6 +199,8 @@ func (a *agent) reload() {
 	a.log.Info("reloaded the tags")
 }
 
+// summary returns the status line for systemd. It is not the sentence of the page: for
+// that, each member would ask all others every few seconds.
 func summary(n *swim.Node) string {
 	s := n.Stats()
 	text := fmt.Sprintf("%d alive, %d suspect, %d failed", s.Alive, s.Suspect, s.Failed)

@@ -39,8 +39,8 @@ func main() {
 
 	// The page for operators, /swim/readyz for Kubernetes, /swim/metrics for
 	// Prometheus.
-	report := status.New(node, queries, status.Options{})
-	http.Handle("/swim/", http.StripPrefix("/swim", report.Handler()))
+	report := status.New(node, queries, status.Options{Prefix: "/swim"})
+	http.Handle("/swim/", report.Handler())
 	http.HandleFunc("/databases", func(w http.ResponseWriter, _ *http.Request) {
 		dbs := []swim.Member{}
 		for m := range node.All() {

@@ -51,21 +51,20 @@ var table = []metric{
 
 	split("packets_total", Counter, "Packets.", "direction", func(s *swim.Stats) []value { return inOut(s.PacketsIn, s.PacketsOut) }),
 	split("packet_bytes_total", Counter, "Bytes in packets, without the headers of UDP and IP.", "direction", func(s *swim.Stats) []value { return inOut(s.PacketBytesIn, s.PacketBytesOut) }),
-	split("stream_messages_total", Counter, "Messages over streams.", "direction", func(s *swim.Stats) []value { return inOut(s.StreamMessagesIn, s.StreamMessagesOut) }),
-	split("stream_bytes_total", Counter, "Bytes over streams, without the headers of TCP and IP.", "direction", func(s *swim.Stats) []value { return inOut(s.StreamBytesIn, s.StreamBytesOut) }),
+	split("frames_total", Counter, "Messages over streams.", "direction", func(s *swim.Stats) []value { return inOut(s.StreamMessagesIn, s.StreamMessagesOut) }),
+	split("frame_bytes_total", Counter, "Bytes over streams, without the headers of TCP and IP.", "direction", func(s *swim.Stats) []value { return inOut(s.StreamBytesIn, s.StreamBytesOut) }),
 
 	count("probes_begun_total", "Probes that were begun.", func(s *swim.Stats) uint64 { return s.Protocol.Probes }),
 	split("probes_total", Counter, "Probes that ended, by what answered them.", "result", func(s *swim.Stats) []value {
 		p := &s.Protocol
 		return []value{
 			is("direct", p.Answered-p.AnsweredByRelay-p.AnsweredByStream), is("relay", p.AnsweredByRelay), is("stream", p.AnsweredByStream),
-			is("failed", p.Unanswered), is("unsent", p.Unsent), is("aborted", p.Aborted),
+			is("failed", p.Unanswered), is("unsent", p.Unsent), is("cut", p.Aborted),
 		}
 	}),
 	single("probe_duration_seconds", Histogram, "Round-trip times of the direct responses to probes.", func(s *swim.Stats) float64 { return s.ProbeTime.Seconds() }),
-	count("late_responses_total", "Responses that came after their timeout.", func(s *swim.Stats) uint64 { return s.Protocol.Late }),
 	count("relays_asked_total", "Requests to other members to repeat a probe.", func(s *swim.Stats) uint64 { return s.Protocol.RelaysAsked }),
-	count("relays_silent_total", "Requests to repeat a probe without any response.", func(s *swim.Stats) uint64 { return s.Protocol.RelaysSilent }),
+	count("nacks_missed_total", "Requests to repeat a probe without any response.", func(s *swim.Stats) uint64 { return s.Protocol.RelaysSilent }),
 	count("relays_served_total", "Probes that were repeated for other members.", func(s *swim.Stats) uint64 { return s.Protocol.RelaysServed }),
 	count("reconnects_total", "Probes of failed members.", func(s *swim.Stats) uint64 { return s.Protocol.Reconnects }),
 	count("streams_blocked_total", "Requests to which a member responded in packets alone.", func(s *swim.Stats) uint64 { return s.Protocol.StreamsBlocked }),
@@ -74,13 +73,16 @@ var table = []metric{
 	count("looks_total", "Looks at members whose idle stream ended.", func(s *swim.Stats) uint64 { return s.Protocol.Looks }),
 	count("crashes_total", "Ended processes that this node found by their streams.", func(s *swim.Stats) uint64 { return s.Protocol.Crashes }),
 	count("suspicions_expired_total", "Suspicions that ended in a failure.", func(s *swim.Stats) uint64 { return s.Protocol.SuspicionsExpired }),
-	count("failures_postponed_total", "Failures that this node was not sure of.", func(s *swim.Stats) uint64 { return s.Protocol.FailuresPostponed }),
+	count("verdicts_postponed_total", "Failures that this node was not sure of.", func(s *swim.Stats) uint64 { return s.Protocol.FailuresPostponed }),
 	count("refutations_total", "Suspicions of this node that it refuted.", func(s *swim.Stats) uint64 { return s.Protocol.Refutations }),
 	count("name_conflicts_total", "Encounters with another process of the same name.", func(s *swim.Stats) uint64 { return s.Protocol.NameConflicts }),
 	split("member_changes_total", Counter, "Changes that this node saw, by kind.", "kind", changes),
-	split("updates_total", Counter, "Updates about members, by what became of them.", "result", func(s *swim.Stats) []value {
+	split("claims_total", Counter, "Updates about members, by what became of them.", "result", func(s *swim.Stats) []value {
 		p := &s.Protocol
-		return []value{is("applied", p.UpdatesApplied), is("stale", p.UpdatesStale), is("invalid", p.UpdatesInvalid), is("oversized", p.UpdatesOversized)}
+		return []value{
+			is("applied", p.UpdatesApplied), is("stale", p.UpdatesStale), is("invalid", p.UpdatesInvalid),
+			is("oversized", p.UpdatesOversized), is("refused", s.Drops.Refused),
+		}
 	}),
 	split("syncs_total", Counter, "Exchanges of member lists.", "role", func(s *swim.Stats) []value { return roles(s.Protocol.Syncs, s.Protocol.SyncsServed) }),
 	split("comparisons_total", Counter, "Comparisons of member lists by their digests.", "role", func(s *swim.Stats) []value { return roles(s.Protocol.Compares, s.Protocol.ComparesServed) }),
@@ -88,6 +90,16 @@ var table = []metric{
 	count("differences_total", "Exchanges of member lists because two views differed.", func(s *swim.Stats) uint64 { return s.Protocol.Differences }),
 
 	split("dropped_total", Counter, "Input and output that was dropped, by reason.", "reason", drops),
+	split("messages_refused_total", Counter, "Messages that were decoded, but not used. All but late ones also count as dropped.", "reason", func(s *swim.Stats) []value {
+		d := &s.Drops
+		return []value{
+			is("invalid", d.Invalid), is("misdirected", d.Misdirected), is("late", s.Protocol.Late),
+			is("reflected", d.Looped), is("not_allowed", d.Unexpected), is("spoofed", d.Spoofed),
+		}
+	}),
+	split("shed_total", Counter, "Entries that found a table full. They also count as dropped.", "table", func(s *swim.Stats) []value {
+		return []value{is("members", s.Drops.MembersFull), is("relays", s.Drops.RelaysFull), is("joins", s.Drops.JoinsFull)}
+	}),
 	count("stalls_total", "Times that the process did not run when it should have.", func(s *swim.Stats) uint64 { return s.Stalls }),
 	single("stall_seconds_total", Counter, "Time for which the process did not run when it should have.", func(s *swim.Stats) float64 { return s.Stalled.Seconds() }),
 	count("seeds_asked_total", "Addresses that were contacted to find members.", func(s *swim.Stats) uint64 { return s.SeedsAsked }),

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"net/http"
+	"path"
 	"strings"
 	"time"
 
@@ -18,7 +19,10 @@ import (
 const aliveTime = time.Second
 
 // Handler responds to the read-only requests in the package comment.
-func (s *Status) Handler() http.Handler { return s.routes(s.Report) }
+func (s *Status) Handler() http.Handler {
+	prefix := strings.TrimSuffix(path.Join("/", s.options.Prefix), "/")
+	return http.StripPrefix(prefix, s.routes(s.Report))
+}
 
 func (s *Status) routes(ask func(context.Context) (*Report, error)) *http.ServeMux {
 	mux := http.NewServeMux()

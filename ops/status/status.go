@@ -4,8 +4,8 @@
 //	queries := query.New(nil)
 //	node, err := swim.Start(swim.Config{Delegate: queries.Delegate()})
 //	...
-//	s := status.New(node, queries, status.Options{})
-//	http.Handle("/swim/", http.StripPrefix("/swim", s.Handler()))
+//	s := status.New(node, queries, status.Options{Prefix: "/swim"})
+//	http.Handle("/swim/", s.Handler())
 //
 // The handler only reads. Serve it where your operators reach it and others do
 // not, since it shows names, addresses and tags.
@@ -35,6 +35,8 @@ import (
 
 // Options are optional.
 type Options struct {
+	// Prefix is the path under which Handler is served, such as "/swim".
+	Prefix string
 	// Version is the version of your program. The report notes a mix.
 	Version string
 	// Hide has the keys of tags that are not shown.

@@ -247,6 +247,19 @@ func request(h http.Handler, method, path, body string) *httptest.ResponseRecord
 	return w
 }
 
+func TestPrefix(t *testing.T) {
+	bubble(t, 1, nil, func(t *testing.T, c *cluster) {
+		for _, prefix := range []string{"/a/b", "/a/b/", "a/b"} {
+			h := New(c.Nodes[0], nil, Options{Prefix: prefix}).Handler()
+			for path, want := range map[string]int{"/a/b/": 200, "/a/b/livez": 200, "/livez": 404} {
+				if got := request(h, "GET", path, "").Code; got != want {
+					t.Errorf("prefix %q: GET %s gives %d, want %d", prefix, path, got, want)
+				}
+			}
+		}
+	})
+}
+
 // Nothing that changes something is on the handler for a network.
 func TestHandlerOnlyReads(t *testing.T) {
 	bubble(t, 1, nil, func(t *testing.T, c *cluster) {

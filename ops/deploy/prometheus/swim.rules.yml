@@ -43,7 +43,7 @@ groups:
           summary: "{{ $labels.instance }} rejects messages of a node with another key"
           next: Run "swim doctor" there. It has the address of that node.
       - alert: SwimStalled
-        expr: rate(swim_stall_seconds_total[5m]) > 0.1
+        expr: rate(swim_stall_seconds_total[5m]) > 0.02
         for: 10m
         labels: {severity: ticket}
         annotations:

@@ -70,11 +70,11 @@ tests:
     promql_expr_test:
       - {expr: *firing, eval_time: 12m, exp_samples: [{labels: '{alertname="SwimForeignKey"}', value: 1}]}
 
-  - name: a CPU quota that stops a member for a third of the time
+  - name: a CPU quota that stops a member for a twentieth of the time
     interval: 15s
     input_series:
-      - {series: 'swim_stall_seconds_total{job="x", instance="a"}', values: '0+5x100'}
-      - {series: 'swim_stall_seconds_total{job="x", instance="b"}', values: '0+0.3x100'}
+      - {series: 'swim_stall_seconds_total{job="x", instance="a"}', values: '0+0.75x100'}
+      - {series: 'swim_stall_seconds_total{job="x", instance="b"}', values: '0+0.15x100'}
     promql_expr_test:
       - {expr: *firing, eval_time: 15m, exp_samples: [{labels: '{alertname="SwimStalled"}', value: 1}]}
 

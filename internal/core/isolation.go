@@ -3,6 +3,7 @@ package core
 import (
 	"time"
 
+	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/wire"
 )
 
@@ -49,13 +50,20 @@ func (m *Machine) SetBlocked(blocked bool) { m.reception.unable = blocked }
 // failed for long, and then only to its own users; see solitude.
 func (m *Machine) checkIsolation() {
 	peers := m.table.peers()
-	silence := m.silence()
-	silent := silence > isolationPeriods*m.ProbeInterval || m.refusedLong() && m.allRefuse()
+	silent := m.silentTooLong(m.silence()) || m.refusedLong() && m.allRefuse()
 	cutOff := peers > 0 && (m.solitude.alone || silent)
 	if cutOff {
 		m.isolate()
 	}
 	m.reception.isolated = cutOff
+}
+
+// silentTooLong reports whether a silence means isolation. If few members all probe
+// slowly, none may have sent anything. So a slow node first needs a probe without a
+// response.
+func (m *Machine) silentTooLong(silence time.Duration) bool {
+	unasked := m.health.score > 0 && m.table.peers() <= 2 && m.probe.began <= m.reception.last
+	return silence > isolationPeriods*m.ProbeInterval && !unasked
 }
 
 // refusedLong reports whether no packet has arrived for so long that the node is
@@ -93,10 +101,26 @@ func (m *Machine) allRefuse() bool {
 	return true
 }
 
+// refusalPings is the number of further pings in doubtRefusal, for all members together.
+const refusalPings = 6
+
+// doubtRefusal pings the target of a probe again, whose port has refused a stream. A
+// firewall that rejects TCP looks the same. With one other member, the loss of two or
+// three packets would then isolate this node and declare that member failed.
+func (m *Machine) doubtRefusal(p *probe) {
+	if m.reception.isolated || m.cfg.OneWay || !m.table.peer(p.ref) {
+		return
+	}
+	for range refusalPings / m.table.peers() {
+		ping := m.newPacket(m.table.addr(p.ref), protocol.Ping)
+		ping.Seq, ping.Target, *protocol.ViewDigest(ping) = m.nextSeq(), p.name, m.digest()
+	}
+}
+
 // notePacket records that a packet has arrived from another node.
 func (m *Machine) notePacket(from Path) {
 	if !from.Stream {
-		m.reception.streamAcks = 0
+		m.reception.streamAcks, m.reach.packetsUntil = 0, m.now+blockedAfter*m.ProbeInterval
 	}
 	silence := m.now - m.reception.last
 	m.reception.last, m.reception.paused, m.reception.muted, m.reception.from = m.now, 0, 0, m.in.from

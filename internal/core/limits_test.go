@@ -115,7 +115,7 @@ func TestRefusedMessages(t *testing.T) {
 		"no target":              {packet, wire.Message{Kind: protocol.Ping}, func(s core.Stats) uint64 { return s.MessagesInvalid }},
 		"our own":                {packet, wire.Message{Kind: protocol.Gossip, Sender: wire.Sender{Name: "self", Epoch: 1}}, func(s core.Stats) uint64 { return s.MessagesReflected }},
 		"gossip over a stream":   {stream, wire.Message{Kind: protocol.Gossip}, func(s core.Stats) uint64 { return s.MessagesRefused }},
-		"a ping-req by a stream": {stream, wire.Message{Kind: protocol.PingReq, Target: "b"}, func(s core.Stats) uint64 { return s.MessagesRefused }},
+		"a ping-req by a stream": {stream, wire.Message{Kind: protocol.PingReq, Target: "c"}, func(s core.Stats) uint64 { return s.MessagesRefused }},
 	} {
 		b := newBench(t)
 		b.meet("b")

@@ -137,7 +137,7 @@ func (m *Machine) Receive(now time.Duration, from Path, msg *wire.Message) {
 		m.receiveVisit(from, msg)
 		return
 	}
-	if msg.Kind == protocol.PingReq && msg.Target == msg.Sender.Name {
+	if isAddressCheck(msg) {
 		m.receiveAddressCheck(from, msg)
 		return
 	}
@@ -278,6 +278,9 @@ func (m *Machine) Stats() Stats { return m.stats }
 func (m *Machine) Resumed(now, pause time.Duration) {
 	m.begin(now)
 	m.reception.resumed = m.now
+	if pause >= m.ProbeTimeout {
+		m.probation.excusedUntil = m.now + m.ProbeInterval
+	}
 	m.notePause(pause)
 }
 

@@ -24,6 +24,11 @@ type probation struct {
 	returnAt    time.Duration // 0 while there is no delay
 	identity    *Identity     // changed during the probation, to be announced at its end
 
+	// Verdicts do not count until excusedUntil, because the process was stopped.
+	// It usually refutes a suspicion in its socket first, which makes the verdict
+	// stale. Its return must not depend on whether a stream overtakes that packet.
+	excusedUntil time.Duration
+
 	// unreached reports that the refutation waits until this node is reached at
 	// its announced address; see reach. declared reports that it has been
 	// declared failed meanwhile, and declaredAt when.
@@ -66,7 +71,7 @@ func (m *Machine) delaysRefutation(u *wire.Update) bool {
 		p.incarnation, p.accuser = max(p.incarnation, u.Incarnation), m.keepName(m.in.sender)
 		return true
 	}
-	if m.lost(u.From) || m.lost(m.in.sender) || !m.startDelay() {
+	if m.now < p.excusedUntil || m.lost(u.From) || m.lost(m.in.sender) || !m.startDelay() {
 		return false
 	}
 	p.waiting, p.incarnation, p.accuser = true, u.Incarnation, m.keepName(m.in.sender)

@@ -210,3 +210,20 @@ func TestProbationEndsWhereTheAddressIsInDoubt(t *testing.T) {
 		t.Error("the delay has not ended after 16 s, want 15 s")
 	}
 }
+
+// A process that was stopped returns at once, whether it reads the suspicion or the
+// verdict first. The short pauses of a busy host excuse nothing.
+func TestVerdictsAfterAStopDoNotCount(t *testing.T) {
+	for pause, waits := range map[time.Duration]bool{5 * time.Second: false, 50 * time.Millisecond: true} {
+		b := newBench(t)
+		b.meet("b", "c", "d")
+		for range 3 {
+			b.keepWell(2 * time.Second)
+			b.m.Resumed(b.now, pause)
+			b.judged("c")
+		}
+		if got := b.m.OnProbation(); got != waits {
+			t.Errorf("after pauses of %v: OnProbation() = %t, want %t", pause, got, waits)
+		}
+	}
+}

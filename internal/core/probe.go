@@ -362,6 +362,7 @@ func (m *Machine) Refused(now time.Duration, seq uint32) {
 		before := r.refuses
 		r.refuses = !r.flags.has(streamsBlocked) // otherwise its host always does
 		m.outage.refused = m.outage.refused || r.refuses && !before
+		m.doubtRefusal(p)
 	}
 	m.unsent(seq)
 	if m.LoneTime > 0 && m.allRefuse() { // the verdict must not wait for a period that has become longer

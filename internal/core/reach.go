@@ -24,6 +24,14 @@ import (
 // An address check is a PingReq in which the sender is the target. It contains
 // the update with the announced address, so it works before a join, and for a
 // member that the others have forgotten.
+//
+// If no packets arrive at all, the check is repeated over a stream, and so is its
+// ping. A stream gets its response at once, so there the nack only says that the
+// ping is on its way, and the member itself waits for it.
+
+func isAddressCheck(msg *wire.Message) bool {
+	return msg.Kind == protocol.PingReq && msg.Target == msg.Sender.Name
+}
 
 // reach is what this node knows about its announced address.
 type reach struct {
@@ -32,18 +40,22 @@ type reach struct {
 	witness   string        // the member that sent it
 	unreached bool
 	check     addressCheck
+	// A packet has arrived lately, so until packetsUntil checks need no streams.
+	packetsUntil time.Duration
 }
 
 // addressCheck is a series of requests for a ping to the announced address.
 type addressCheck struct {
-	seq    uint32 // of all its requests, 0 if there is no check
-	to     string // "" requests each ping from a random member
-	most   int    // the maximum number of requests
-	sent   int
-	nacks  int
-	by     string // the sender of the last nack
-	source string // the address that it sends responses to
-	nextAt time.Duration
+	seq      uint32 // of all its requests, 0 if there is no check
+	to       string // "" requests each ping from a random member
+	most     int    // the maximum number of requests
+	sent     int
+	last     string // the address that got the last request
+	streamed bool   // that request went over a stream
+	nacks    int
+	by       string // the sender of the last nack
+	source   string // the address that it sends responses to
+	nextAt   time.Duration
 }
 
 const (
@@ -57,6 +69,9 @@ const (
 	// the announced address proves that it is reached. Each member gets about
 	// one ping in each period.
 	provenPeriods = 1
+	// streamTimeouts times ProbeTimeout is the time that a check waits for a
+	// stream. It leaves time for the first retransmission of TCP.
+	streamTimeouts = 3
 )
 
 func (r *reach) deadline() time.Duration {
@@ -82,7 +97,7 @@ func (m *Machine) Unreached() bool { return m.reach.unreached }
 func (m *Machine) RequestPing(now time.Duration, to string) {
 	m.begin(now)
 	if !m.isProven() {
-		m.requestPing(to, m.nextSeq())
+		m.requestPing(m.newPacket(to, protocol.PingReq), m.nextSeq())
 	}
 }
 
@@ -132,7 +147,9 @@ func (m *Machine) advanceCheck() {
 		m.startCheck("", 1)
 		return
 	case c.sent == c.most:
-		m.endCheck()
+		if !m.checkOverStream() {
+			m.endCheck()
+		}
 		return
 	}
 	to := c.to
@@ -145,7 +162,8 @@ func (m *Machine) advanceCheck() {
 		}
 	}
 	if to != "" {
-		m.requestPing(to, c.seq)
+		c.last = to
+		m.requestPing(m.newPacket(to, protocol.PingReq), c.seq)
 	}
 	c.sent++
 	c.nextAt = m.now + m.ProbeTimeout/minTimeoutShare
@@ -154,9 +172,21 @@ func (m *Machine) advanceCheck() {
 	}
 }
 
-// requestPing sends a request for a ping to the announced address.
-func (m *Machine) requestPing(to string, seq uint32) {
-	msg := m.newPacket(to, protocol.PingReq)
+// checkOverStream repeats an unanswered check over a stream, and reports whether it
+// did.
+func (m *Machine) checkOverStream() bool {
+	c := &m.reach.check
+	separate := m.cfg.Streams && !m.cfg.OneWay && !m.Guest
+	if !separate || c.streamed || c.nacks > 0 || c.last == "" || m.now < m.reach.packetsUntil {
+		return false
+	}
+	c.streamed, c.nextAt = true, m.now+streamTimeouts*m.ProbeTimeout
+	m.requestPing(m.newStream(c.last, protocol.PingReq), c.seq)
+	return true
+}
+
+// requestPing makes a new message a request for a ping to the announced address.
+func (m *Machine) requestPing(msg *wire.Message, seq uint32) {
 	msg.Seq, msg.Target = seq, m.cfg.Name
 	if !m.addUpdate(msg, wire.Update{Member: m.Local()}) {
 		m.out.retract()
@@ -198,7 +228,10 @@ func (m *Machine) receiveCheckNack(msg *wire.Message) bool {
 	}
 	c.nacks++
 	c.by, c.source = m.keepName(msg.Sender.Name), string(msg.Payload[:min(len(msg.Payload), protocol.MaxAddrBytes)])
-	if c.nacks >= c.most {
+	switch {
+	case c.streamed && c.nacks == 1:
+		c.nextAt = m.now + streamTimeouts*m.ProbeTimeout
+	case !c.streamed && c.nacks >= c.most:
 		m.endCheck()
 	}
 	return true
@@ -230,12 +263,16 @@ func (m *Machine) noteAddressed(msg *wire.Message) {
 
 // receiveAddressCheck sends a ping to the address that the sender announces. The
 // source of the request may be forged, and the address may be that of a third
-// party, so the ping is not longer than the request.
+// party, so the ping is not longer than the request. Only a node that may join gets
+// a ping over a stream.
 func (m *Machine) receiveAddressCheck(from Path, msg *wire.Message) {
 	addr := ""
 	for i := range msg.Updates {
 		if u := &msg.Updates[i]; u.Name == msg.Sender.Name && protocol.CheckUpdate(u) == nil {
-			addr = strings.Clone(u.Addr)
+			if !from.Stream || m.admits(u) {
+				addr = strings.Clone(u.Addr)
+			}
+			break
 		}
 	}
 	if len(m.relays.pending) >= maxChecked || m.self().state != wire.Alive {
@@ -250,7 +287,11 @@ func (m *Machine) receiveAddressCheck(from Path, msg *wire.Message) {
 		asker: from.Addr, limit: m.in.limit, askerSeq: msg.Seq, seq: m.nextSeq(), target: m.keepName(msg.Target), isCheck: true,
 		began: m.now, nackAt: m.now + m.nackDelay(), endAt: m.now + 2*m.ProbeInterval,
 	}
-	ping := m.newPacket(addr, protocol.Ping)
+	open := m.newPacket
+	if from.Stream {
+		open = m.newStream
+	}
+	ping := open(addr, protocol.Ping)
 	ping.Seq, ping.Target = r.seq, r.target
 	limit := from.Bytes
 	if limit == 0 { // the source is known, but not whether it has this address
@@ -259,6 +300,11 @@ func (m *Machine) receiveAddressCheck(from Path, msg *wire.Message) {
 	if m.cfg.MessageSize(ping) > limit {
 		m.out.retract()
 		return
+	}
+	if from.Stream {
+		nack := m.newResponse(from, protocol.Nack)
+		nack.Seq, nack.Target, nack.Payload = msg.Seq, r.target, []byte(from.Addr)
+		r.nacked = true
 	}
 	m.relays.pending = append(m.relays.pending, r)
 	m.relays.settle()

@@ -1,6 +1,7 @@
 package core_test
 
 import (
+	"errors"
 	"strings"
 	"testing"
 	"time"
@@ -165,6 +166,17 @@ func TestAddressCheckConfirmsNoSuspicion(t *testing.T) {
 	for _, u := range about("x", plain(b.among("d", b.now+time.Second))) {
 		if u.From == "self" {
 			t.Fatal("a check without an ack confirms the suspicion")
+		}
+	}
+}
+
+// A node that may not join cannot make this one open streams to other hosts.
+func TestAddressCheckOverAStreamNeedsAdmission(t *testing.T) {
+	for refusal, want := range map[error]int{nil: 1, errors.New("no token"): 0} {
+		b := newBench(t, func(c *core.Config) { c.Admit = func(wire.Member) error { return refusal } })
+		b.receiveFrom(core.Path{Addr: "source", Stream: true}, "x", check("victim"))
+		if len(of(protocol.Ping, b.packets)) != want || len(of(protocol.Nack, b.packets)) != want {
+			t.Errorf("Admit returns %v: it sends %v", refusal, describe(b.packets))
 		}
 	}
 }

@@ -48,7 +48,7 @@ func (m *Machine) accept(from Path, msg *wire.Message) bool {
 	case protocol.UserState, protocol.UserStateReply:
 		return m.acceptsUserState(from, msg)
 	case protocol.PingReq, protocol.Gossip:
-		if from.Stream {
+		if from.Stream && !isAddressCheck(msg) {
 			m.stats.MessagesRefused++
 			return false
 		}

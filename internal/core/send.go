@@ -178,7 +178,7 @@ func (m *Machine) disseminate(u wire.Update) {
 // for departures. A failure that took a suspicion of seconds gains nothing from
 // them, and costs fewer packets together with others.
 func (m *Machine) hurry() {
-	m.pace.quick = max(m.pace.quick, 1)
+	m.pace.quick = max(m.pace.quick, 1) // transmitLimit depends on it
 	m.pace.quick = min(1+m.transmitLimit()/max(m.GossipFanout, 1), savedRounds)
 	m.scheduleGossip()
 }

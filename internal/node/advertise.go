@@ -110,7 +110,7 @@ func (n *Node) checkAddress(through string) {
 	})
 }
 
-// awaitCheck waits for the end of a pending check. It takes less than two probe
+// awaitCheck waits for the end of a pending check. It takes less than eight probe
 // timeouts.
 func (n *Node) awaitCheck(ctx context.Context) {
 	var ended chan struct{}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"log/slog"
 	"math/rand/v2"
 	"net"
 	"slices"
@@ -148,7 +149,7 @@ func (n network) town(size int) *town {
 	c := &town{network: n}
 	for i := range size {
 		w := &walled{Memory: n.listen(fmt.Sprint("n", i)), closed: make(map[string]bool), muted: make(map[string]bool)}
-		node := n.start(fmt.Sprint("m", i), func(c *swim.Config) { c.Transport = w })
+		node := n.start(fmt.Sprint("m", i), func(c *swim.Config) { c.Transport, c.Logger = w, slog.New(slog.DiscardHandler) })
 		c.nodes, c.walls = append(c.nodes, node), append(c.walls, w)
 		if i > 0 {
 			n.join(node, "n0")

@@ -113,7 +113,9 @@ func (m *Machine) doubtRefusal(p *probe) {
 	}
 	for range refusalPings / m.table.peers() {
 		ping := m.newPacket(m.table.addr(p.ref), protocol.Ping)
-		ping.Seq, ping.Target, *protocol.ViewDigest(ping) = m.nextSeq(), p.name, m.digest()
+		ping.Seq, ping.Target, *protocol.ViewDigest(ping) = p.seq, p.name, m.digest()
+		p.sent++
+		p.repeated, p.view = true, protocol.NoView
 	}
 }
 
@@ -138,6 +140,7 @@ func (m *Machine) Isolated() bool { return m.reception.isolated }
 
 // Silence returns the time without packets from other nodes until now, and
 // reports whether it is too long. The event Isolated follows with the next probe.
+// Unlike that, it makes no exception for slow probes: Majority promises a time.
 func (m *Machine) Silence(now time.Duration) (since time.Duration, isolated bool) {
 	since = m.silence() + max(now-m.now, 0)
 	return since, m.reception.isolated || m.table.peers() > 0 && since > isolationPeriods*m.ProbeInterval

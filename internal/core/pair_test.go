@@ -28,12 +28,11 @@ func TestRefusalNeedsManyLostPings(t *testing.T) {
 					pings++
 				default:
 					b.receive("b", wire.Message{Kind: protocol.Ack, Seq: p.Msg.Seq})
-					b.gossip("b", claim("b", uint32(b.now/time.Millisecond), wire.Alive, ""))
 				}
 			}
 		}
-		if want := lost == 1000; failed != want {
-			t.Errorf("%d pings lost: failed = %t, want %t", lost, failed, want)
+		if want := lost == 1000; failed != want || (b.m.Stats().SuspicionsRaised > 0) != want {
+			t.Errorf("%d pings lost: failed = %t, want %t; %d suspicions", lost, failed, want, b.m.Stats().SuspicionsRaised)
 		}
 	}
 }

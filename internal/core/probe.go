@@ -31,6 +31,7 @@ type probe struct {
 	unsent      int    // number of packets that the node could not send
 	unrouted    int    // number of them that the network refused to take
 	crowded     bool   // see Machine.Crowded
+	repeated    bool   // see doubtRefusal
 	late        bool   // it was the probe of a period that has ended
 	unconnected bool   // its ping waited for a connection when it was extended last
 	waited      int    // number of extensions because of a connection; see awaitConnection
@@ -315,8 +316,10 @@ func (m *Machine) ackProbe(from Path, msg *wire.Message) bool {
 			m.notePackets(p.ref, true)
 		} else {
 			delete(m.witnesses, p.ref)
-			m.table.rows[p.ref].observe(m.now - p.began)
-			m.reportPing(p.ref, m.now-p.began, msg.Payload)
+			if !p.repeated { // otherwise it is unknown to which ping the ack responds
+				m.table.rows[p.ref].observe(m.now - p.began)
+				m.reportPing(p.ref, m.now-p.began, msg.Payload)
+			}
 		}
 		m.noteAgreement(p.ref, view)
 		m.compareDigest(p.ref, view)

@@ -1,7 +1,6 @@
 package core
 
 import (
-	"strings"
 	"time"
 
 	"github.com/swim-go/swim/internal/protocol"
@@ -72,6 +71,10 @@ const (
 	// streamTimeouts times ProbeTimeout is the time that a check waits for a
 	// stream. It leaves time for the first retransmission of TCP.
 	streamTimeouts = 3
+	// unprovenPeriods is the number of periods without a message at the announced
+	// address before a check uses a stream. That asks a single member, and others
+	// may reach this node.
+	unprovenPeriods = 30
 )
 
 func (r *reach) deadline() time.Duration {
@@ -80,6 +83,9 @@ func (r *reach) deadline() time.Duration {
 	}
 	return r.check.nextAt
 }
+
+// awaitsStream reports whether a ping over a stream is on its way.
+func (c *addressCheck) awaitsStream() bool { return c.streamed && c.nacks > 0 }
 
 // isProven reports whether a message has arrived at the announced address
 // lately.
@@ -180,6 +186,9 @@ func (m *Machine) checkOverStream() bool {
 	if !separate || c.streamed || c.nacks > 0 || c.last == "" || m.now < m.reach.packetsUntil {
 		return false
 	}
+	if m.reach.proven && m.now-m.reach.provenAt < unprovenPeriods*m.ProbeInterval {
+		return false
+	}
 	c.streamed, c.nextAt = true, m.now+streamTimeouts*m.ProbeTimeout
 	m.requestPing(m.newStream(c.last, protocol.PingReq), c.seq)
 	return true
@@ -259,53 +268,4 @@ func (m *Machine) noteAddressed(msg *wire.Message) {
 		m.event(Event{Kind: AddressChecked})
 		m.releaseRefutation()
 	}
-}
-
-// receiveAddressCheck sends a ping to the address that the sender announces. The
-// source of the request may be forged, and the address may be that of a third
-// party, so the ping is not longer than the request. Only a node that may join gets
-// a ping over a stream.
-func (m *Machine) receiveAddressCheck(from Path, msg *wire.Message) {
-	addr := ""
-	for i := range msg.Updates {
-		if u := &msg.Updates[i]; u.Name == msg.Sender.Name && protocol.CheckUpdate(u) == nil {
-			if !from.Stream || m.admits(u) {
-				addr = strings.Clone(u.Addr)
-			}
-			break
-		}
-	}
-	if len(m.relays.pending) >= maxChecked || m.self().state != wire.Alive {
-		m.stats.RelaysShed++
-		return
-	}
-	if addr == "" {
-		m.stats.MessagesInvalid++
-		return
-	}
-	r := relay{
-		asker: from.Addr, limit: m.in.limit, askerSeq: msg.Seq, seq: m.nextSeq(), target: m.keepName(msg.Target), isCheck: true,
-		began: m.now, nackAt: m.now + m.nackDelay(), endAt: m.now + 2*m.ProbeInterval,
-	}
-	open := m.newPacket
-	if from.Stream {
-		open = m.newStream
-	}
-	ping := open(addr, protocol.Ping)
-	ping.Seq, ping.Target = r.seq, r.target
-	limit := from.Bytes
-	if limit == 0 { // the source is known, but not whether it has this address
-		limit = m.cfg.MessageSize(msg)
-	}
-	if m.cfg.MessageSize(ping) > limit {
-		m.out.retract()
-		return
-	}
-	if from.Stream {
-		nack := m.newResponse(from, protocol.Nack)
-		nack.Seq, nack.Target, nack.Payload = msg.Seq, r.target, []byte(from.Addr)
-		r.nacked = true
-	}
-	m.relays.pending = append(m.relays.pending, r)
-	m.relays.settle()
 }

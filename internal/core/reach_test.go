@@ -180,3 +180,47 @@ func TestAddressCheckOverAStreamNeedsAdmission(t *testing.T) {
 		}
 	}
 }
+
+// Checks take few streams. A member gets one even if its token has expired.
+func TestAddressChecksOverStreamsAreBounded(t *testing.T) {
+	var refusal error
+	b := newBench(t, func(c *core.Config) { c.Admit = func(wire.Member) error { return refusal } })
+	b.meet("x")
+	refusal = errors.New("expired")
+	x, _ := b.m.Member("x")
+	pings, nacks := 0, 0
+	for range 100 {
+		b.receiveFrom(core.Path{Addr: "source", Stream: true}, "x", check(x.Addr))
+		pings += len(of(protocol.Ping, b.packets))
+		nacks += len(of(protocol.Nack, b.packets))
+	}
+	if pings != 2 || nacks != 2 {
+		t.Errorf("%d pings and %d nacks, want 2 of each", pings, nacks)
+	}
+}
+
+// A check uses a stream only if no packets arrive, and no member has reached this node
+// for long.
+func TestWhenAddressChecksUseStreams(t *testing.T) {
+	stream := core.Path{Addr: "source", Stream: true}
+	for _, test := range []struct {
+		pinged       time.Duration // ago
+		packet, want bool
+	}{{time.Minute, false, true}, {time.Minute, true, false}, {5 * time.Second, false, false}} {
+		b := newBench(t, func(c *core.Config) { c.Selector = new(idle) })
+		b.meet("b")
+		b.receiveFrom(stream, "b", wire.Message{Kind: protocol.Ping, Seq: 1, Target: "self"})
+		b.until(b.now + test.pinged)
+		if test.packet {
+			b.receive("b", wire.Message{Kind: protocol.Ack, Seq: 1})
+		}
+		b.m.CheckAddress(b.now, "seed")
+		got := false
+		for _, p := range of(protocol.PingReq, plain(b.until(b.now+5*time.Second))) {
+			got = got || p.Stream
+		}
+		if got != test.want {
+			t.Errorf("%+v: it opens a stream: %t", test, got)
+		}
+	}
+}

@@ -22,6 +22,7 @@ type relay struct {
 	endAt    time.Duration
 	nacked   bool
 	isCheck  bool // of the address that the asker itself announces; see reach
+	streamed bool // that check came over a stream
 }
 
 // relays holds at most maxRelays entries, so a search in it is cheap.

@@ -38,6 +38,9 @@ func (m *Machine) applyClaimAboutSelf(u *wire.Update) {
 		m.refute(self)
 	case m.reach.unreached:
 		m.withholdRefutation(u)
+	case m.in.accused && m.reach.check.awaitsStream():
+		// A refutation now would let a member with a wrong address fail twice.
+		// Each response repeats the accusation.
 	case m.delaysRefutation(u):
 	default:
 		m.refuteAbove(u.Incarnation, self)

@@ -70,7 +70,7 @@ func TestWrongAddressWithoutPackets(t *testing.T) {
 				const wrong, warning = "172.17.0.2:7946", "announced address not reached"
 				var own, others logText
 				net := transport.NewMemoryNetwork(1)
-				net.SetFaults(transport.Faults{Loss: 1}) // of packets; streams work
+				net.SetFaults(transport.Faults{Loss: 1, MinDelay: 20 * time.Millisecond, MaxDelay: 50 * time.Millisecond}) // of packets; streams work
 				c := swimtest.NewCluster(t, size, func(_ int, cfg *swim.Config) {
 					cfg.Transport, _ = net.Listen(cfg.Name)
 					cfg.Logger = slog.New(slog.NewTextHandler(&others, nil))

@@ -53,3 +53,16 @@ func TestSlowProbesAreNoIsolation(t *testing.T) {
 		b.ack(ping.Packet)
 	}
 }
+
+// The ack of a repeated ping would count the timeout as part of the round trip.
+func TestRepeatedPingMeasuresNoRoundTrip(t *testing.T) {
+	b := newBench(t)
+	b.meet("b")
+	ping := b.next(protocol.Ping)
+	b.next(protocol.Ping) // over a stream
+	b.m.Refused(b.now, ping.Msg.Seq)
+	b.ack(ping.Packet)
+	if rtt, _, ok := b.m.RoundTrip("b"); ok || b.m.Stats().ProbesAcked != 1 {
+		t.Errorf("round trip %v after %d acked probes, want none after 1", rtt, b.m.Stats().ProbesAcked)
+	}
+}

@@ -224,3 +224,24 @@ func TestWhenAddressChecksUseStreams(t *testing.T) {
 		}
 	}
 }
+
+// A node refutes nothing while the ping of its check is on its way over a stream.
+func TestRefutationWaitsForTheStreamOfACheck(t *testing.T) {
+	stream := core.Path{Addr: "source", Stream: true}
+	accusation := []wire.Update{claim("self", 0, wire.Suspect, "b")}
+	b := newBench(t, noProbes)
+	b.m.CheckAddress(b.now, "seed")
+	request := b.next(protocol.PingReq)
+	for !request.Stream {
+		request = b.next(protocol.PingReq)
+	}
+	b.receiveFrom(stream, "b", wire.Message{Kind: protocol.Nack, Seq: request.Msg.Seq, Target: "self"})
+	b.receiveFrom(stream, "b", wire.Message{Kind: protocol.Ack, Seq: 1, Updates: accusation})
+	if got := b.m.Local().Incarnation; got != 0 {
+		t.Errorf("incarnation %d before the ping, want 0", got)
+	}
+	b.receiveFrom(stream, "b", wire.Message{Kind: protocol.Ping, Seq: 1, Target: "self", Updates: accusation})
+	if got := b.m.Local().Incarnation; got != 1 {
+		t.Errorf("incarnation %d after the ping, want 1", got)
+	}
+}

@@ -157,6 +157,11 @@ func (t *Transport) receiveMessage(kind byte, r *record, from string) error {
 	case typeAck, typeNack:
 		return t.receiveResponse(kind, r, from)
 	case typeAlive:
+		if check := t.cfg.Callbacks.AliveFrom; check != nil {
+			if err := check(from); err != nil {
+				return err
+			}
+		}
 		t.claimed(wire.Alive)
 		m, ok := t.member(r)
 		if !ok || !t.admit(&m, r.swim) {

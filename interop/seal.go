@@ -5,7 +5,6 @@ import (
 	"compress/lzw"
 	"crypto/aes"
 	"crypto/cipher"
-	"crypto/rand"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -35,7 +34,7 @@ var (
 
 // SetKeys replaces the keys, as [Config].Keys describes them. To replace the key
 // of a running cluster, add the new one on all members, then put it first on all
-// of them, and then remove the old one.
+// of them, and then remove the old one. After an error, nothing has changed.
 func (t *Transport) SetKeys(keys ...[]byte) error {
 	ring := make([]cipher.AEAD, len(keys))
 	for i, key := range keys {
@@ -43,8 +42,9 @@ func (t *Transport) SetKeys(keys ...[]byte) error {
 		if err != nil {
 			return fmt.Errorf("swim: key %d has %d bytes; use 16, 24 or 32", i, len(key))
 		}
-		if ring[i], err = cipher.NewGCM(block); err != nil {
-			return err
+		// FIPS 140-3 approves GCM only with nonces that it chooses itself.
+		if ring[i], err = cipher.NewGCMWithRandomNonce(block); err != nil {
+			return fmt.Errorf("swim: key %d: %w", i, err)
 		}
 	}
 	t.keys.Store(&ring)
@@ -62,10 +62,7 @@ func (t *Transport) sealingKey() cipher.AEAD {
 
 // appendBox appends a box. The data in extra is authenticated as well.
 func appendBox(key cipher.AEAD, b, content, extra []byte) []byte {
-	var nonce [nonceBytes]byte
-	_, _ = rand.Read(nonce[:]) // never fails
-	b = append(append(b, boxPlain), nonce[:]...)
-	return key.Seal(b, nonce[:], content, extra)
+	return key.Seal(append(b, boxPlain), nil, content, extra)
 }
 
 // openBox returns the content of a box, which it overwrites.
@@ -74,7 +71,7 @@ func (t *Transport) openBox(box, extra []byte) ([]byte, error) {
 		return nil, errKey
 	}
 	for _, key := range *t.keys.Load() {
-		content, err := key.Open(nil, box[1:1+nonceBytes], box[1+nonceBytes:], extra)
+		content, err := key.Open(nil, nil, box[1:], extra)
 		if err != nil {
 			continue
 		}
@@ -99,7 +96,7 @@ func (t *Transport) appendLabel(b []byte) []byte {
 
 // readLabel reads the label, which has to be ours.
 func (t *Transport) readLabel(in *input) error {
-	if t.cfg.AnyLabel {
+	if t.cfg.AnyLabel && !t.cfg.LabelRemoved {
 		if first := in.byte(); in.err != nil || first != typeLabel {
 			in.at = max(in.at-1, 0)
 			return in.err
@@ -107,7 +104,7 @@ func (t *Transport) readLabel(in *input) error {
 		in.next(uint64(in.byte()))
 		return in.err
 	}
-	if t.cfg.Label == "" {
+	if t.cfg.Label == "" || t.cfg.LabelRemoved {
 		return nil // any label is an unknown type then
 	}
 	if in.byte() != typeLabel || string(in.next(uint64(in.byte()))) != t.cfg.Label {

@@ -120,8 +120,9 @@ func (m *Memberlist) callbacks() interop.Callbacks {
 	c := m.config
 	return interop.Callbacks{
 		LocalState: m.localState, MergeState: m.mergeState, Message: m.streamMessage,
-		Claim: m.metrics.claim,
-		List:  func(bytes int) { m.metrics.set(bytes, nil, "size", "local") },
+		AliveFrom: c.sourceAllowed,
+		Claim:     m.metrics.claim,
+		List:      func(bytes int) { m.metrics.set(bytes, nil, "size", "local") },
 		Alive: func(p interop.Peer) error {
 			if p.Name != c.Name && c.IPMustBeChecked() {
 				if err := c.IPAllowed(p.IP); err != nil {

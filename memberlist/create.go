@@ -149,7 +149,7 @@ func (m *Memberlist) start(s *sockets, long bool) (err error) {
 	c.Name = cmp.Or(c.Name, s.addr)
 	m.sockets = s
 	m.wire, err = interop.Listen(interop.Config{
-		Sockets: s, Label: c.Label, AnyLabel: c.SkipInboundLabelCheck,
+		Sockets: s, Label: c.Label, LabelRemoved: c.SkipInboundLabelCheck,
 		AcceptPlain: !c.GossipVerifyIncoming, SendPlain: !c.GossipVerifyOutgoing,
 		ProtocolVersion:  c.ProtocolVersion,
 		DelegateVersions: [3]byte{c.DelegateProtocolMin, c.DelegateProtocolMax, c.DelegateProtocolVersion},
@@ -161,11 +161,9 @@ func (m *Memberlist) start(s *sockets, long bool) (err error) {
 		return err
 	}
 	if c.Keyring != nil {
-		c.Keyring.use(m, func(keys [][]byte) {
-			if err := m.wire.SetKeys(keys...); err != nil {
-				m.log.Printf("[ERR] memberlist: the keys were not changed: %v", err)
-			}
-		})
+		if err := c.Keyring.use(m); err != nil {
+			return err
+		}
 	}
 	meta, err := m.meta()
 	if err != nil {
@@ -182,6 +180,16 @@ func (m *Memberlist) start(s *sockets, long bool) (err error) {
 		},
 	})
 	return err
+}
+
+// setKeys applies the keys of the Keyring. If that fails, the node stops: it
+// would go on in plain text, or with a key that was removed.
+func (m *Memberlist) setKeys(keys [][]byte) error {
+	if err := m.wire.SetKeys(keys...); err != nil {
+		_ = m.wire.Close()
+		return fmt.Errorf("the node has stopped, because it cannot use its keys: %w", err)
+	}
+	return nil
 }
 
 // self returns this node as it announces itself, before it is started.

@@ -1,6 +1,7 @@
 package memberlist
 
 import (
+	"net"
 	"slices"
 	"sync"
 	"testing"
@@ -56,6 +57,60 @@ func TestAllowedNetworksKeepAMemberOut(t *testing.T) {
 		time.Sleep(time.Minute)
 		c.await(0, a, "join b")
 		c.never("join c", a)
+	})
+}
+
+func TestAllowedNetworksApplyToTheSourceOfAnAnnouncement(t *testing.T) {
+	// An alive message for the member x at 127.0.0.250.
+	const alive = "\x04\x85\xa4Addr\xa4\x7f\x00\x00\xfa\xabIncarnation\x01\xa4Node\xa1x" +
+		"\xa4Port\xcd\x1f\x0a\xa3Vsn\xa6\x01\x05\x02\x00\x00\x00"
+	for source, want := range map[string]int{
+		"127.0.0.9:1": 2, "[::ffff:127.0.0.9]:1": 2, "127.0.9.9:1": 1, "[::1]:1": 1, "host:1": 1, "nowhere": 1,
+	} {
+		simulate(t, func(c *cluster) {
+			networks, err := ParseCIDRs([]string{"127.0.0.0/24"})
+			c.check(err)
+			a := c.start("a", func(m *member) { m.config.CIDRsAllowed = networks })
+			a.packets <- &Packet{Buf: []byte(alive), From: &net.UnixAddr{Name: source}, Timestamp: time.Now()}
+			time.Sleep(100 * time.Millisecond)
+			if got := a.NumMembers(); got != want {
+				c.Errorf("from %s: %d members, want %d", source, got, want)
+			}
+		})
+	}
+}
+
+func TestAnEmptyListOfNetworksAllowsAll(t *testing.T) {
+	simulate(t, func(c *cluster) {
+		a, _ := c.pair(func(m *member) { m.config.CIDRsAllowed = []net.IPNet{} })
+		c.await(0, a, "join b")
+	})
+}
+
+// SkipInboundLabelCheck is for transports that have removed the label.
+func TestWithoutTheLabelCheckNoLabelIsAccepted(t *testing.T) {
+	for label, want := range map[string]bool{"": true, "staging": false, "prod": false} {
+		simulate(t, func(c *cluster) {
+			a := c.start("a", func(m *member) { m.config.Label, m.config.SkipInboundLabelCheck = "prod", true })
+			b := c.start("b", func(m *member) { m.config.Label = label })
+			joined := b.join(a) == nil
+			c.check(b.SendBestEffort(a.LocalNode(), []byte("hello")))
+			time.Sleep(time.Second)
+			if heard := len(a.recorded("message")) > 0; joined != want || heard != want {
+				c.Errorf("with the label %q: joined %v, heard %v, want %v", label, joined, heard, want)
+			}
+		})
+	}
+}
+
+func TestANodeWithoutTheKeyStaysOut(t *testing.T) {
+	simulate(t, func(c *cluster) {
+		a, _ := c.pair(func(m *member) { m.config.SecretKey = make([]byte, 32) })
+		x := c.start("x")
+		if x.join(a) == nil || a.join(x) == nil {
+			c.Error("the join has succeeded")
+		}
+		c.never("state", x)
 	})
 }
 

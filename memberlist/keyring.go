@@ -12,7 +12,7 @@ import (
 type Keyring struct {
 	mu    sync.Mutex
 	keys  [][]byte
-	users map[*Memberlist]func(keys [][]byte) // called after each change
+	users []*Memberlist // they get the keys after each change
 }
 
 // ValidateKey returns an error if a key does not have 16, 24 or 32 bytes.
@@ -108,21 +108,19 @@ func (k *Keyring) change(f func() error) error {
 	if err := f(); err != nil {
 		return err
 	}
+	var err error
 	for _, user := range k.users {
-		user(k.keys)
+		err = errors.Join(err, user.setKeys(k.keys))
 	}
-	return nil
+	return err
 }
 
-// use calls f with the keys, now and after each change until release.
-func (k *Keyring) use(m *Memberlist, f func(keys [][]byte)) {
+// use gives a node the keys, now and after each change until release.
+func (k *Keyring) use(m *Memberlist) error {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	if k.users == nil {
-		k.users = make(map[*Memberlist]func([][]byte))
-	}
-	k.users[m] = f
-	f(k.keys)
+	k.users = append(k.users, m)
+	return m.setKeys(k.keys)
 }
 
 // release removes a node, since a ring may outlive many. k may be nil.
@@ -132,5 +130,5 @@ func (k *Keyring) release(m *Memberlist) {
 	}
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	delete(k.users, m)
+	k.users = slices.DeleteFunc(k.users, func(user *Memberlist) bool { return user == m })
 }

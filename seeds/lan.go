@@ -12,6 +12,8 @@ import (
 	"slices"
 	"sync"
 	"time"
+
+	"github.com/swim-go/swim/internal/sockerr"
 )
 
 const (
@@ -95,7 +97,7 @@ func ask(ctx context.Context, from netip.Addr, header []byte, found func(seed st
 	defer time.AfterFunc(repeatTime, func() { send(1) }).Stop()
 	answer := make([]byte, questionBytes+1)
 	for {
-		n, err := conn.Read(answer)
+		n, _, err := readShort(conn, answer)
 		if err != nil {
 			return
 		}
@@ -169,12 +171,22 @@ func (a *answerer) serve(ctx context.Context, conn *net.UDPConn) {
 	defer context.AfterFunc(ctx, func() { _ = conn.SetReadDeadline(time.Now()) })()
 	question := make([]byte, questionBytes+1)
 	for {
-		n, from, err := conn.ReadFromUDP(question)
+		n, from, err := readShort(conn, question)
 		if err != nil {
 			return
 		}
 		if answer := a.answer(question[:n], time.Now()); answer != nil {
-			_, _ = conn.WriteToUDP(answer, from)
+			_, _ = conn.WriteTo(answer, from)
+		}
+	}
+}
+
+// readShort reads a datagram. It skips those that Windows reports as too long:
+// any host can send one.
+func readShort(conn net.PacketConn, p []byte) (n int, from net.Addr, err error) {
+	for {
+		if n, from, err = conn.ReadFrom(p); sockerr.Of(err) != sockerr.Oversized {
+			return n, from, err
 		}
 	}
 }

@@ -3,7 +3,9 @@ package seeds
 import (
 	"context"
 	"flag"
+	"net"
 	"slices"
+	"syscall"
 	"testing"
 	"time"
 )
@@ -85,5 +87,24 @@ func TestLAN(t *testing.T) {
 	}
 	if othersErr != nil || len(others) > 0 {
 		t.Errorf("another cluster: %v, %v", others, othersErr)
+	}
+}
+
+// winsock returns the error of Windows for some long datagrams, and then a short one.
+type winsock struct {
+	net.PacketConn
+	long int
+}
+
+func (w *winsock) ReadFrom(p []byte) (int, net.Addr, error) {
+	if w.long--; w.long >= 0 {
+		return len(p), nil, &net.OpError{Op: "read", Err: syscall.Errno(10040)}
+	}
+	return 1, nil, nil
+}
+
+func TestLongDatagramsOnWindows(t *testing.T) {
+	if n, _, err := readShort(&winsock{long: 3}, make([]byte, 8)); n != 1 || err != nil {
+		t.Errorf("%d bytes, %v", n, err)
 	}
 }

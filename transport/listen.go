@@ -3,9 +3,9 @@ package transport
 import (
 	"errors"
 	"fmt"
-	"syscall"
 
 	"github.com/swim-go/swim/internal/address"
+	"github.com/swim-go/swim/internal/sockerr"
 )
 
 const (
@@ -39,22 +39,16 @@ func listenOn[T any](bind string, listen func(address.Bind) (T, error)) (t T, er
 	return t, fmt.Errorf("swim: cannot bind %q: %w; %s", bind, err, remedy(err))
 }
 
-// wsaAddrInUse is the code that Windows returns instead of EADDRINUSE. Package
-// syscall does not translate it.
-const wsaAddrInUse = syscall.Errno(10048)
-
-func inUse(err error) bool {
-	return errors.Is(err, syscall.EADDRINUSE) || errors.Is(err, wsaAddrInUse)
-}
+func inUse(err error) bool { return sockerr.Of(err) == sockerr.InUse }
 
 // remedy returns advice for an address that could not be bound.
 func remedy(err error) string {
-	switch {
-	case errors.Is(err, syscall.EADDRNOTAVAIL):
+	switch sockerr.Of(err) {
+	case sockerr.NoAddress:
 		return "no interface of this machine has the address: bind one that it has, or \":port\" for all"
-	case errors.Is(err, syscall.EACCES):
+	case sockerr.Denied:
 		return "bind a port above 1023, or run with the permission to use this one"
-	case errors.Is(err, syscall.EAFNOSUPPORT):
+	case sockerr.NoFamily:
 		return "this machine does not support the address family: bind an address of the other"
 	}
 	return "bind an address of this machine"

@@ -2,6 +2,7 @@ package transport
 
 import (
 	"context"
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"net"
@@ -20,7 +21,7 @@ type carrier struct {
 	net.Conn
 	raw      *net.TCPConn // Conn itself, or the connection below TLS
 	identity string       // the result of TLSConfig.Identity
-	until    time.Time    // when the peer's certificate expires; zero without TLS
+	expires  time.Time    // when the peer has to be verified again; zero without TLS
 }
 
 // DialStream opens a connection to an "ip:port" that packets are sent to. If t
@@ -57,6 +58,7 @@ func (t *TCP) DialStream(ctx context.Context, to string) (net.Conn, error) {
 	case ctx.Err() != nil:
 		err = ctx.Err()
 	}
+	t.secure.report(to, err)
 	return nil, fmt.Errorf("swim: opening a stream to %s: %w", to, err)
 }
 
@@ -88,8 +90,8 @@ func (t *TCP) dial(ctx context.Context, addr netip.AddrPort, accepted *atomic.Bo
 
 // stream returns the connection for the user of a stream.
 func (c *carrier) stream() net.Conn {
-	if c.until.IsZero() {
-		return c.raw
+	if secure, ok := c.Conn.(*tls.Conn); ok {
+		return &tlsStream{secure, c}
 	}
-	return secureStream(c)
+	return c.raw
 }

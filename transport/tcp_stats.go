@@ -89,6 +89,7 @@ func (t *TCP) ended(peer string, err error) {
 	case errors.Is(err, io.EOF), errors.Is(err, net.ErrClosed): // closed by either side
 		return
 	}
+	t.secure.report(peer, err)
 	if t.config.Trouble != nil {
 		t.config.Trouble(peer, err)
 	}

@@ -69,6 +69,15 @@ func (t *TLS) SetTLS(c *tls.Config) error {
 	return t.secure.use(c)
 }
 
+// OnRejection sets the function that is called when either side of a connection
+// rejects the other, for example because a certificate has expired. A node calls
+// it to log the cause; programs use TCPConfig.Trouble.
+func (t *TLS) OnRejection(f func(peer string, err error)) {
+	if t.secure != nil {
+		t.secure.rejected.Store(&f)
+	}
+}
+
 // errAged: the peer has to present its certificate again.
 var errAged = fmt.Errorf("%w: the connection has reached its age", errIdle)
 
@@ -77,6 +86,17 @@ type credentials struct {
 	sides    atomic.Pointer[sides]
 	identify func(*x509.Certificate) (string, error)
 	maxAge   time.Duration
+	rejected atomic.Pointer[func(peer string, err error)]
+}
+
+// report passes on the error of a connection if it is a rejection. k may be nil.
+func (k *credentials) report(peer string, err error) {
+	if k == nil || !isRejection(err) {
+		return
+	}
+	if f := k.rejected.Load(); f != nil && *f != nil {
+		(*f)(peer, err)
+	}
 }
 
 func (k *credentials) use(c *tls.Config) error {
@@ -88,6 +108,7 @@ func (k *credentials) use(c *tls.Config) error {
 }
 
 func (k *credentials) dial(ctx context.Context, raw *net.TCPConn) (*carrier, error) {
+	ctx = context.WithValue(ctx, dialedConn{}, raw)
 	return k.shake(ctx, raw, tls.Client(raw, k.sides.Load().client))
 }
 
@@ -98,18 +119,19 @@ func (k *credentials) accept(ctx context.Context, raw *net.TCPConn) (*carrier, e
 // shake makes the handshake and identifies the peer.
 func (k *credentials) shake(ctx context.Context, raw *net.TCPConn, conn *tls.Conn) (*carrier, error) {
 	if err := conn.HandshakeContext(ctx); err != nil {
-		return nil, fmt.Errorf("%w: %w", errUnverified, err)
+		return nil, unverified(err)
 	}
 	chain := conn.ConnectionState().PeerCertificates
 	if len(chain) == 0 {
-		return nil, fmt.Errorf("%w: %w", errUnverified, errNoCertificate)
+		return nil, unverified(errNoCertificate)
 	}
 	leaf := chain[0]
 	identity, err := k.identify(leaf)
 	if err != nil {
-		return nil, fmt.Errorf("%w: the certificate of %q: %w", errUnverified, leaf.Subject, err)
+		return nil, fmt.Errorf("%w: the certificate of %q: %w", errUnverified, holder(leaf), err)
 	}
-	return &carrier{Conn: conn, raw: raw, identity: identity, until: leaf.NotAfter}, nil
+	expires := time.Now().Add(k.lifetime(leaf.NotAfter))
+	return &carrier{Conn: conn, raw: raw, identity: identity, expires: expires}, nil
 }
 
 // lifetime returns the maximum duration of a connection to a peer whose
@@ -123,10 +145,16 @@ func (k *credentials) lifetime(until time.Time) time.Duration {
 // tlsStream is a stream with the identity of its peer.
 type tlsStream struct {
 	*tls.Conn
-	identity string
+	carrier *carrier
 }
 
-func secureStream(c *carrier) net.Conn { return &tlsStream{c.Conn.(*tls.Conn), c.identity} }
-
 // PeerIdentity returns the result of TLSConfig.Identity for the peer.
-func (s *tlsStream) PeerIdentity() string { return s.identity }
+func (s *tlsStream) PeerIdentity() string { return s.carrier.identity }
+
+// Expires returns the time by which the peer has to be verified again.
+func (s *tlsStream) Expires() time.Time { return s.carrier.expires }
+
+// SetKeepAliveConfig configures the connection below TLS.
+func (s *tlsStream) SetKeepAliveConfig(c net.KeepAliveConfig) error {
+	return s.carrier.raw.SetKeepAliveConfig(c)
+}

@@ -26,14 +26,19 @@ type TLSConfig struct {
 	// certificates must have, whichever side opens the connection: without
 	// it, those of other services of the same authority are accepted.
 	// MinVersion, ClientAuth and session resumption are set for you.
+	//
+	// VerifyPeerCertificate and VerifyConnection get the verified chains of
+	// each peer, whichever side opens the connection. A result of
+	// GetConfigForClient needs its own, as in crypto/tls.
 	TLS *tls.Config
 	// Identity returns the name of a peer from its verified certificate, or
 	// "" if its name is not to be checked: for clusters that share one
 	// certificate, for example. An error rejects the peer. Default: the
 	// first DNS name, and an error without one.
 	Identity func(*x509.Certificate) (string, error)
-	// MaxAge is the maximum duration of a connection for packets. After it,
-	// the peer has to present its certificate again. Default 1h.
+	// MaxAge is the maximum duration of a connection for packets, and of the
+	// idle streams of a node. After it, the peer has to present its
+	// certificate again. Default 1h.
 	MaxAge time.Duration
 }
 
@@ -43,7 +48,7 @@ var (
 )
 
 func firstDNSName(c *x509.Certificate) (string, error) {
-	if len(c.DNSNames) == 0 {
+	if len(c.DNSNames) == 0 || c.DNSNames[0] == "" { // "" would turn the check of the name off
 		return "", errNoDNSName
 	}
 	return c.DNSNames[0], nil
@@ -76,7 +81,7 @@ func checkTLS(c *tls.Config) error {
 		say("TLS has no authorities: set RootCAs; the authorities of the system would accept every website")
 	}
 	if c.InsecureSkipVerify {
-		say("TLS.InsecureSkipVerify is true: leave it out; without ServerName no name is asked for")
+		say("TLS.InsecureSkipVerify is true: leave it out; without ServerName no name is asked for. For SPIFFE, see docs/tls.md")
 	}
 	if c.MaxVersion != 0 && c.MaxVersion < tls.VersionTLS13 {
 		say("TLS.MaxVersion is %s: want TLS 1.3, or 0", tls.VersionName(c.MaxVersion))
@@ -154,11 +159,7 @@ func clientSide(c *tls.Config) *tls.Config {
 	client.RootCAs = authorities(c.RootCAs, c.ClientCAs)
 	if c.GetClientCertificate == nil && c.GetCertificate != nil {
 		client.GetClientCertificate = func(r *tls.CertificateRequestInfo) (*tls.Certificate, error) {
-			own, err := c.GetCertificate(&tls.ClientHelloInfo{
-				ServerName:        c.ServerName,
-				SignatureSchemes:  r.SignatureSchemes,
-				SupportedVersions: []uint16{tls.VersionTLS13},
-			})
+			own, err := certificateFor(c, r)
 			if own != nil || err != nil {
 				return own, err
 			}
@@ -171,18 +172,7 @@ func clientSide(c *tls.Config) *tls.Config {
 		}
 	}
 	if c.ServerName == "" {
-		// Without a name, crypto/tls verifies nothing. So disable its
-		// verification, and verify the chain here.
-		client.InsecureSkipVerify = true
-		client.VerifyConnection = func(s tls.ConnectionState) error {
-			if err := verifyChain(client, s.PeerCertificates); err != nil {
-				return err
-			}
-			if c.VerifyConnection != nil {
-				return c.VerifyConnection(s)
-			}
-			return nil
-		}
+		verifyUnnamed(client)
 	}
 	return client
 }
@@ -196,40 +186,6 @@ func oneOf(certificates []tls.Certificate, supports func(*tls.Certificate) error
 	}
 	if len(certificates) > 0 {
 		return &certificates[0]
-	}
-	return nil
-}
-
-// verifyName returns an error if the certificate of a peer does not have a name.
-func verifyName(chain []*x509.Certificate, name string) error {
-	if len(chain) == 0 {
-		return errNoCertificate
-	}
-	if err := chain[0].VerifyHostname(name); err != nil {
-		return &tls.CertificateVerificationError{UnverifiedCertificates: chain, Err: err}
-	}
-	return nil
-}
-
-// verifyChain verifies a server's certificates as crypto/tls does, except for
-// the name.
-func verifyChain(c *tls.Config, chain []*x509.Certificate) error {
-	if len(chain) == 0 {
-		return errNoCertificate
-	}
-	options := x509.VerifyOptions{
-		Roots:         c.RootCAs,
-		Intermediates: x509.NewCertPool(),
-		KeyUsages:     []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth},
-	}
-	if c.Time != nil {
-		options.CurrentTime = c.Time()
-	}
-	for _, cert := range chain[1:] {
-		options.Intermediates.AddCert(cert)
-	}
-	if _, err := chain[0].Verify(options); err != nil {
-		return &tls.CertificateVerificationError{UnverifiedCertificates: chain, Err: err}
 	}
 	return nil
 }

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim/internal/address"
+	"github.com/swim-go/swim/internal/sockerr"
 )
 
 // UDP sends packets as UDP datagrams and streams over TCP connections, both on
@@ -42,8 +43,8 @@ type UDP struct {
 func (u *UDP) Addr() string { return u.addr.String() }
 
 // ReadPacket reads the next datagram into p and returns its length and the
-// "ip:port" of its sender. Datagrams larger than p are truncated; Windows
-// returns a temporary error instead.
+// "ip:port" of its sender. Datagrams larger than p are truncated. Windows does
+// not tell their sender, so from is empty there.
 //
 // Errors are temporary unless they wrap [net.ErrClosed]: a system may report
 // here that an earlier packet could not be delivered.
@@ -53,6 +54,9 @@ func (u *UDP) ReadPacket(p []byte) (n int, from string, err error) {
 	}
 	n, addr, err := u.udp.ReadFromUDPAddrPort(p)
 	if err != nil {
+		if sockerr.Of(err) == sockerr.Oversized {
+			return len(p), "", nil
+		}
 		return 0, "", u.explain(err, "receiving a packet")
 	}
 	return n, u.senders.name(addr), nil

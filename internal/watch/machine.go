@@ -245,6 +245,8 @@ func (m *Machine) Ended(now time.Duration, id uint32, by End) {
 		m.suspectEnd(t, false)
 	case Goodbye: // the member leaves, or has too many watches
 		m.backOff(t)
+	case Expired:
+		t.retry = max(m.now, t.opened+minLife)
 	}
 }
 
@@ -258,6 +260,8 @@ const (
 	Reset
 	// Goodbye: the process said that it closes the stream.
 	Goodbye
+	// Expired: this node has closed it, to verify the member again.
+	Expired
 )
 
 // Receive processes a message of this package, or the Ack to a ping.

@@ -30,6 +30,9 @@ const (
 	newBackOff   = 50 * time.Millisecond
 	firstBackOff = 2 * time.Second
 	maxBackOff   = 10 * time.Minute
+	// minLife is the minimum time between two watches of a member if they
+	// expire at once, as they do shortly before its certificate does.
+	minLife = 500 * time.Millisecond
 )
 
 // target is a member that this node watches.

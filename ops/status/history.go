@@ -91,8 +91,8 @@ func (h *history) stalled(now swim.Stats) float64 {
 	defer h.mu.Unlock()
 	first := h.samples[0]
 	// A single stall soon after the start is no large share of a short
-	// time.
-	return (now.Stalled - first.stalled).Seconds() / max(time.Since(first.at), time.Minute).Seconds()
+	// time. A suspend can be longer than all that the monotonic clock has seen.
+	return min(1, (now.Stalled-first.stalled).Seconds()/max(time.Since(first.at), time.Minute).Seconds())
 }
 
 // conflicting returns the address of another process with the name of this

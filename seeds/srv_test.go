@@ -1,8 +1,10 @@
 package seeds
 
 import (
+	"bytes"
 	"context"
 	"encoding/binary"
+	"errors"
 	"net"
 	"net/netip"
 	"slices"
@@ -12,6 +14,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim"
+	"github.com/swim-go/swim/internal/effort"
 )
 
 const (
@@ -66,6 +69,9 @@ func (z *zone) resolver(t *testing.T) *net.Resolver {
 			n, from, err := server.ReadFrom(query)
 			if err != nil {
 				return
+			}
+			if bytes.Contains(query[:n], []byte("silent")) {
+				continue
 			}
 			_, _ = server.WriteTo(z.answer(query[:n]), from)
 			select {
@@ -155,4 +161,27 @@ func TestSRVIsLookedUpAgain(t *testing.T) {
 		}
 	}
 	t.Error("it has not found the first")
+}
+
+func TestSilentTargetLeavesTheOthers(t *testing.T) {
+	effort.Long(t)
+	z := new(zone)
+	z.set("_swim._udp.test", recordSRV, record(1, 1, "silent.test"), record(2, 2, "good.test"))
+	z.set("good.test", recordA, ip("127.0.0.1"))
+	ctx, cancel := context.WithTimeout(t.Context(), 6*time.Second)
+	defer cancel()
+	got, err := srv("_swim._udp.test.", z.resolver(t))(ctx)
+	if !slices.Equal(got, []string{"127.0.0.1:2"}) || err != nil || ctx.Err() != nil {
+		t.Errorf("%q, %v; the context: %v", got, err, ctx.Err())
+	}
+}
+
+// Without its final dot, a name goes through the search list.
+func TestTargetsAreAbsolute(t *testing.T) {
+	z := new(zone)
+	z.set("_swim._udp.test", recordSRV, record(1, 1, "none.test"))
+	_, err := srv("_swim._udp.test.", z.resolver(t))(t.Context())
+	if e, ok := errors.AsType[*net.DNSError](err); !ok || e.Name != "none.test." {
+		t.Error(err)
+	}
 }

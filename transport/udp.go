@@ -37,9 +37,9 @@ type UDP struct {
 }
 
 // Addr returns the "ip:port" at which other machines most likely reach u. If u
-// is bound to one address, it is that. If u is bound to all, it is an address
-// of the interface with the default route, if there is one, private before
-// public and IPv4 before IPv6, and changes when the interface gets another one.
+// is bound to one address, it is that. If u is bound to all, it is the source
+// address of the default route, IPv4 before IPv6, and changes when the interface
+// gets another one.
 func (u *UDP) Addr() string { return u.addr.String() }
 
 // ReadPacket reads the next datagram into p and returns its length and the

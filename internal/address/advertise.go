@@ -2,12 +2,9 @@ package address
 
 import (
 	"cmp"
-	"net"
 	"net/netip"
 	"runtime"
 	"slices"
-
-	"github.com/hashicorp/go-sockaddr"
 )
 
 // Reachable returns the address at which peers reach a socket that is bound to
@@ -17,10 +14,9 @@ func Reachable(bound netip.AddrPort) netip.AddrPort {
 	if !bound.Addr().IsUnspecified() {
 		return bound
 	}
-	// If the interfaces cannot be listed, choose returns loopback.
-	interfaces, _ := sockaddr.GetAllInterfaces()
+	all := hostAddrs()
 	want4, want6 := families(bound.Addr())
-	return netip.AddrPortFrom(choose(interfaces, defaultInterface(), want4, want6), bound.Port())
+	return netip.AddrPortFrom(choose(all, defaultSources(all), want4, want6), bound.Port())
 }
 
 // families reports which families a socket on all addresses accepts. One on [::]
@@ -33,65 +29,49 @@ func families(unspecified netip.Addr) (want4, want6 bool) {
 	return want4, want6
 }
 
-// defaultInterface returns the name of the interface with the default route, or
-// "".
-func defaultInterface() string {
-	routes, err := sockaddr.NewRouteInfo()
-	if err != nil {
-		return ""
-	}
-	name, _ := routes.GetDefaultInterfaceName()
-	return name
-}
+var (
+	// translated is the network of 464XLAT (RFC 7335). It is the source of
+	// IPv4 on hosts that others reach by IPv6 only.
+	translated = netip.MustParsePrefix("192.0.0.0/29")
+	// shared is private in all but name (RFC 6598).
+	shared = netip.MustParsePrefix("100.64.0.0/10")
+)
 
-// choose returns the address that other machines are most likely to reach.
+// choose returns the address that other machines are most likely to reach, or
+// loopback. sources are those of the default routes.
 //
-// The default route comes before the distinction between private and public
-// addresses: a machine with a public address and a bridge for its containers
-// also has the private address of the bridge, which no other machine can reach.
-//
-// Addresses reserved for documentation and tests come last, but before
-// loopback: a machine that has one uses it. Link-local addresses are left out,
-// because they need the name of an interface on the peer.
-func choose(interfaces sockaddr.IfAddrs, defaultName string, want4, want6 bool) netip.Addr {
-	type candidate struct {
-		ip                   netip.Addr
-		byDefault            bool
-		forwardable, private bool
-	}
-	var all []candidate
-	for _, i := range interfaces {
-		sa := sockaddr.ToIPAddr(i.SockAddr)
-		if sa == nil || i.Flags&net.FlagUp == 0 {
-			continue
-		}
-		ip, _ := netip.AddrFromSlice(*(*sa).NetIP())
-		ip = ip.Unmap()
-		if !ip.IsGlobalUnicast() || (ip.Is4() && !want4) || (ip.Is6() && !want6) {
-			continue
-		}
-		all = append(all, candidate{
-			ip:          ip,
-			byDefault:   i.Name == defaultName,
-			forwardable: !sockaddr.IsRFC(sockaddr.ForwardingBlacklist, i.SockAddr),
-			private:     sockaddr.IsRFC(6890, i.SockAddr),
-		})
-	}
-	if len(all) == 0 {
+// The interface with a default route comes before the family and before private
+// addresses: a host with a public or an IPv6 address may also have the private
+// IPv4 address of a bridge, which no other machine can reach. Link-local
+// addresses are left out, because they need the name of an interface on the peer.
+func choose(all []hostAddr, sources []netip.Addr, want4, want6 bool) netip.Addr {
+	usable := slices.DeleteFunc(slices.Clone(all), func(a hostAddr) bool {
+		ip := a.Addr()
+		return !a.up || !ip.IsGlobalUnicast() || translated.Contains(ip) || ip.Is4() && !want4 || ip.Is6() && !want6
+	})
+	if len(usable) == 0 {
 		if want4 {
 			return netip.AddrFrom4([4]byte{127, 0, 0, 1})
 		}
 		return netip.IPv6Loopback()
 	}
-	return slices.MinFunc(all, func(a, b candidate) int {
+	private := func(ip netip.Addr) bool { return ip.IsPrivate() || shared.Contains(ip) }
+	return slices.MinFunc(usable, func(a, b hostAddr) int {
+		x, y := a.Addr(), b.Addr()
 		return cmp.Or(
-			cmp.Compare(a.ip.BitLen(), b.ip.BitLen()),
-			first(a.byDefault, b.byDefault),
-			first(a.forwardable, b.forwardable),
-			first(a.private, b.private),
-			a.ip.Compare(b.ip),
+			first(isDefault(all, sources, a.nic), isDefault(all, sources, b.nic)),
+			first(!isBridge(a.nic), !isBridge(b.nic)),
+			first(x.Is4(), y.Is4()),
+			first(slices.Contains(sources, x), slices.Contains(sources, y)),
+			first(private(x), private(y)),
+			x.Compare(y),
 		)
-	}).ip
+	}).Addr()
+}
+
+// isDefault reports whether an interface has the source of a default route.
+func isDefault(all []hostAddr, sources []netip.Addr, nic string) bool {
+	return slices.ContainsFunc(sources, func(ip netip.Addr) bool { return owner(all, ip) == nic })
 }
 
 // first orders true before false.

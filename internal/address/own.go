@@ -2,10 +2,9 @@ package address
 
 import (
 	"net/netip"
+	"slices"
 	"sync"
 	"time"
-
-	"github.com/hashicorp/go-sockaddr"
 )
 
 // Own is the address at which peers reach a socket. If the socket is bound to all
@@ -16,6 +15,7 @@ type Own struct {
 	mu      sync.Mutex // guards all below
 	ip      netip.Addr
 	nic     string // the interface that has ip
+	settled bool   // ip stays as long as the host has it
 	text    string
 	checked time.Time
 }
@@ -28,8 +28,7 @@ func NewOwn(bound netip.AddrPort) *Own {
 	addr := Reachable(bound)
 	o := &Own{bound: bound, ip: addr.Addr(), text: addr.String(), checked: time.Now()}
 	if bound.Addr().IsUnspecified() {
-		interfaces, _ := sockaddr.GetAllInterfaces()
-		o.nic = owner(interfaces, o.ip)
+		o.update(hostAddrs(), defaultSources)
 	}
 	return o
 }
@@ -45,8 +44,7 @@ func (o *Own) String() string {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	if time.Since(o.checked) >= checkInterval {
-		interfaces, _ := sockaddr.GetAllInterfaces()
-		o.update(interfaces, defaultInterface)
+		o.update(hostAddrs(), defaultSources)
 		o.checked = time.Now()
 	}
 	return o.text
@@ -57,48 +55,23 @@ func (o *Own) String() string {
 // unplugged, the only other address may be that of a bridge for containers, which
 // no peer reaches. Until there is such an address, the old one stays.
 //
-// The loopback address is that of a machine without a network. Any other one is
-// better.
-func (o *Own) update(interfaces sockaddr.IfAddrs, defaultNIC func() string) {
-	if nic := owner(interfaces, o.ip); nic != "" && !o.ip.IsLoopback() {
+// The address of loopback, or of a bridge without the default route, is that of
+// a machine without a network so far. It gives way to a better one.
+func (o *Own) update(all []hostAddr, findSources func([]hostAddr) []netip.Addr) {
+	if nic := owner(all, o.ip); nic != "" && o.settled {
 		o.nic = nic
 		return
 	}
-	want4, want6 := families(o.bound.Addr())
-	if choose(interfaces, "", want4, want6).IsLoopback() {
-		return // there is no other, and to find the default route is slow
-	}
-	byDefault := defaultNIC()
+	sources, candidates := findSources(all), all
 	if !o.ip.IsLoopback() {
-		interfaces = on(interfaces, o.nic, byDefault)
+		candidates = slices.DeleteFunc(slices.Clone(all), func(a hostAddr) bool {
+			return a.nic != o.nic && !isDefault(all, sources, a.nic)
+		})
 	}
-	if ip := choose(interfaces, byDefault, want4, want6); !ip.IsLoopback() {
-		o.ip, o.nic = ip, owner(interfaces, ip)
+	want4, want6 := families(o.bound.Addr())
+	if ip := choose(candidates, sources, want4, want6); !ip.IsLoopback() {
+		o.ip, o.nic = ip, owner(all, ip)
+		o.settled = !isBridge(o.nic) || isDefault(all, sources, o.nic)
 		o.text = netip.AddrPortFrom(ip, o.bound.Port()).String()
 	}
-}
-
-// owner returns the name of the interface that has an address, or "".
-func owner(interfaces sockaddr.IfAddrs, ip netip.Addr) string {
-	for _, i := range interfaces {
-		if sa := sockaddr.ToIPAddr(i.SockAddr); sa != nil {
-			if has, _ := netip.AddrFromSlice(*(*sa).NetIP()); has.Unmap() == ip {
-				return i.Name
-			}
-		}
-	}
-	return ""
-}
-
-// on returns the addresses of the named interfaces.
-func on(interfaces sockaddr.IfAddrs, names ...string) (found sockaddr.IfAddrs) {
-	for _, i := range interfaces {
-		for _, name := range names {
-			if i.Name == name {
-				found = append(found, i)
-				break
-			}
-		}
-	}
-	return found
 }

@@ -34,7 +34,9 @@ const (
 	// seedTimeout is the maximum time to contact a list of seeds.
 	seedTimeout = time.Minute
 	// discoverTimeout is the maximum duration of a call of Config.Discover.
+	// After it, the call has discoverGrace to return the seeds that it has.
 	discoverTimeout = 10 * time.Second
+	discoverGrace   = time.Second
 )
 
 var errDiscoverBusy = errors.New("swim: the previous call of Config.Discover has not returned")
@@ -241,7 +243,7 @@ func (s *seeker) callDiscover(ctx context.Context) ([]string, error) {
 	if s.discover == nil {
 		return nil, nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, discoverTimeout)
+	ctx, cancel := context.WithTimeout(ctx, discoverTimeout+discoverGrace)
 	defer cancel()
 	select {
 	case s.calling <- struct{}{}:
@@ -251,6 +253,8 @@ func (s *seeker) callDiscover(ctx context.Context) ([]string, error) {
 	var texts []string
 	called := s.node.log.call("Config.Discover", func() (err error) {
 		defer func() { <-s.calling }()
+		ctx, cancel := context.WithTimeout(ctx, discoverTimeout)
+		defer cancel()
 		texts, err = s.discover(ctx)
 		return err
 	})

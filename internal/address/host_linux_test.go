@@ -1,0 +1,57 @@
+package address
+
+import (
+	"bytes"
+	"net/netip"
+	"os"
+	"os/exec"
+	"testing"
+
+	"github.com/swim-go/swim/internal/effort"
+)
+
+// A host has eth0 and a bridge for containers. Each case runs this test again in
+// a network namespace, with interfaces that lead nowhere.
+func TestKernelChoosesTheAddress(t *testing.T) {
+	if want := os.Getenv("SWIM_WANT_ADDRESS"); want != "" {
+		if got := Reachable(netip.MustParseAddrPort("[::]:1")).Addr().String(); got != want {
+			t.Errorf("announces %s, want %s", got, want)
+		}
+		return
+	}
+	effort.Long(t)
+	const (
+		host = `for i in eth0 docker0; do ip link add $i type veth peer name p$i; ip link set $i up; ip link set p$i up; done
+			ip link set lo up; ip addr add 172.17.0.1/16 dev docker0; `
+		four = "ip addr add 192.168.1.50/24 dev eth0; "
+		// With a third address, the name of the bridge cannot decide.
+		more = four + "ip addr add 10.0.0.1/24 dev peth0; "
+		via  = "ip route add default via 192.168.1.1; "
+		six  = "ip addr add fd73::50/64 dev eth0 nodad mngtmpaddr; ip -6 route add default via fd73::1; "
+	)
+	for _, c := range []struct{ name, setup, want string }{
+		{"plain", more + via, "192.168.1.50"},
+		{"no gateway", more + "ip route add default dev eth0;", "192.168.1.50"},
+		{"several paths", more + "ip route add default nexthop via 192.168.1.1 nexthop via 192.168.1.2;", "192.168.1.50"},
+		{"nexthop object", more + "ip nexthop add id 7 via 192.168.1.1 dev eth0; ip route add default nhid 7;", "192.168.1.50"},
+		{"policy", more + "ip route add default via 192.168.1.1 table 9; ip rule add table 9;", "192.168.1.50"},
+		{"floating address", more + via + "ip addr add 192.168.1.10/24 dev eth0;", "192.168.1.50"},
+		{"bridge in a reserved network", more + via + "ip addr add 203.0.113.1/24 dev docker0;", "192.168.1.50"},
+		{"no default route", four, "192.168.1.50"},
+		{"both families", more + via + six, "192.168.1.50"},
+		{"IPv6 only", six, "fd73::50"},
+		{"temporary address", "cd /proc/sys/net/ipv6/conf/eth0; echo 2 >use_tempaddr; echo 0 >accept_dad; cd -; " + six, "fd73::50"},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			script := host + c.setup + `echo prepared; PATH= exec "$0" -test.run=TestKernelChoosesTheAddress`
+			cmd := exec.Command("unshare", "-rn", "sh", "-ec", script, os.Args[0])
+			cmd.Env = append(os.Environ(), "SWIM_WANT_ADDRESS="+c.want)
+			switch out, err := cmd.CombinedOutput(); {
+			case !bytes.Contains(out, []byte("prepared\n")):
+				t.Skipf("it needs unshare, ip and user namespaces: %v: %s", err, out)
+			case err != nil:
+				t.Errorf("%v: %s", err, out)
+			}
+		})
+	}
+}

@@ -62,7 +62,7 @@ func ParseKey(text string) (Key, error) {
 			text = strings.TrimSuffix(text, "=")
 		}
 		if len(text) != base64.RawStdEncoding.EncodedLen(keyBytes) {
-			return Key{}, fmt.Errorf("swim: invalid key: %d characters; use 43 or 44 of base64, or 64 of hex", len(text))
+			return Key{}, fmt.Errorf("swim: invalid key: %d characters; a key has 32 bytes: use 43 or 44 of base64, or 64 of hex", len(text))
 		}
 		// Strict rejects bits that belong to no byte: they are a
 		// copying error.

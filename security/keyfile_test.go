@@ -9,6 +9,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/swim-go/swim/internal/textfile"
 )
 
 func keyFile(t testing.TB, text string) string {
@@ -148,7 +150,7 @@ func FuzzKeyFile(f *testing.F) {
 	f.Add(key + "\n" + key)
 	f.Add("\n\n#\n")
 	f.Fuzz(func(t *testing.T, text string) {
-		keys, err := parseKeys("file", text)
+		keys, err := parseKeys(textfile.File{Text: text})
 		if err != nil {
 			if err == nil || keys != nil {
 				t.Fatalf("%v, %v", keys, err)
@@ -159,11 +161,11 @@ func FuzzKeyFile(f *testing.F) {
 		if err := ring.check(); err != nil {
 			t.Fatalf("a file that reads and is no keyring: %v", err)
 		}
-		var again strings.Builder
-		for _, key := range keys {
-			again.WriteString(key.Secret() + "\n")
+		layout, err := readLayout(textfile.File{Text: text})
+		if err != nil {
+			t.Fatal(err)
 		}
-		if reread, err := parseKeys("file", again.String()); err != nil || len(reread) != len(ring.Keys()) {
+		if reread, err := parseKeys(textfile.File{Text: string(layout.format(keys))}); err != nil || !slices.Equal(reread, keys) {
 			t.Fatalf("written again it reads as %v, %v", reread, err)
 		}
 	})
@@ -182,6 +184,9 @@ func TestSave(t *testing.T) {
 			t.Errorf("%v, %v; want %v", saved, err, ring.Keys())
 		}
 	}
+	if kept, err := os.ReadFile(path + ".saved-1"); string(kept) != "what was there before" {
+		t.Errorf("the other file is lost: %q, %v", kept, err)
+	}
 	if err := new(Keyring).Save(path); err == nil {
 		t.Error("an empty keyring is saved")
 	}
@@ -190,5 +195,54 @@ func TestSave(t *testing.T) {
 	}
 	if err := ringOf(t).Save(filepath.Join(t.TempDir(), "none", "keys")); !errors.Is(err, fs.ErrNotExist) {
 		t.Errorf("in a missing directory: %v", err)
+	}
+}
+
+// withKeys replaces $1 by the first key, and @1 by its ID.
+var withKeys = strings.NewReplacer(
+	"$1", keyOf(1).Secret(), "$2", keyOf(2).Secret(), "$3", keyOf(3).Secret(), "@1", keyOf(1).ID(), "@2", keyOf(2).ID(), "@3", keyOf(3).ID(),
+).Replace
+
+func TestKeyFilesAsPeopleSaveThem(t *testing.T) {
+	for _, text := range []string{"\ufeff$1\r\n$2", "# caf\xe9\r$1 # one\r$2\r", "\"$1\"\n'$2'\n", "[\n  \"$1\",\n  \"$2\"\n]"} {
+		if ring, err := LoadKeyring(keyFile(t, withKeys(text))); err != nil || strings.Join(ring.Keys(), " ") != withKeys("@1 @2") {
+			t.Errorf("%q: %v, %v", text, ring, err)
+		}
+	}
+}
+
+func TestSaveKeepsComments(t *testing.T) {
+	for before, want := range map[string]string{
+		"$1 # @1\n":  "$2 # @2\n$3 # @3\n",
+		"# none yet": "# none yet\n$2 # @2\n$3 # @3\n",
+		`["$1"]`:     "[\n  \"$2\",\n  \"$3\"\n]\n",
+		"# prod\n\n$1 # May\n# next\n$3 # June\n# end": "# prod\n\n$2 # @2\n# next\n$3 # June\n# removed key @1 # May\n# end\n",
+	} {
+		path := keyFile(t, withKeys(before))
+		for range 2 {
+			change(t, ringOf(t, keyOf(2), keyOf(3)).Save(path))
+			if got, err := os.ReadFile(path); string(got) != withKeys(want) {
+				t.Errorf("%q became %q, %v", before, got, err)
+			}
+		}
+	}
+}
+
+func TestSaveWritesNoFileThatIsTooLarge(t *testing.T) {
+	path := keyFile(t, withKeys("$1\n")+strings.Repeat("#", maxKeyFileBytes-50))
+	if ringOf(t, keyOf(1), keyOf(2)).Save(path) == nil {
+		t.Error("no error")
+	}
+	if _, err := LoadKeyring(path); err != nil {
+		t.Error(err)
+	}
+}
+
+func TestErrorsShowNoKey(t *testing.T) {
+	ring, text := ringOf(t, keyOf(1)), GenerateKey().Secret()
+	for _, err := range []error{ring.Reload(text), ring.Use(text), ring.Remove(text), ring.Save(text + "/keys")} {
+		if err == nil || strings.Contains(err.Error(), text[10:30]) {
+			t.Error(err)
+		}
 	}
 }

@@ -1,11 +1,14 @@
 package security
 
 import (
+	"crypto/fips140"
 	"errors"
 	"fmt"
 	"slices"
 	"sync"
 	"sync/atomic"
+
+	"github.com/swim-go/swim/internal/secret"
 )
 
 // maxKeys is the maximum number of keys in a keyring. A rotation needs two.
@@ -121,7 +124,7 @@ func (k *Keyring) Use(id string) error {
 	keys := slices.Clone(k.load())
 	at := indexOf(keys, id)
 	if at < 0 {
-		return fmt.Errorf("swim: the keyring has no key %q; add it on all nodes first", id)
+		return fmt.Errorf("swim: the keyring has no key %q; add it on all nodes first", secret.Hide(id))
 	}
 	primary := keys[at]
 	keys = slices.Insert(slices.Delete(keys, at, at+1), 0, primary)
@@ -137,7 +140,7 @@ func (k *Keyring) Remove(id string) error {
 	at := indexOf(keys, id)
 	switch {
 	case at < 0:
-		return fmt.Errorf("swim: the keyring has no key %q; its keys are %v", id, k.Keys())
+		return fmt.Errorf("swim: the keyring has no key %q; its keys are %v", secret.Hide(id), k.Keys())
 	case at == 0:
 		return fmt.Errorf("swim: key %s is the primary; use another one on all nodes first", id)
 	}
@@ -154,9 +157,14 @@ func (k *Keyring) Replace(primary Key, others ...Key) error {
 	return k.store(append([]Key{primary}, others...))
 }
 
+var errFIPS = errors.New("swim: GODEBUG=fips140=only forbids the ciphers of a keyring; use transport.ListenTLS, or the sealer of docs/sealer.md")
+
 // store replaces the keys if the new ones are valid. It keeps the ciphers of
 // the keys that stay.
 func (k *Keyring) store(wanted []Key) error {
+	if fips140.Enforced() {
+		return errFIPS
+	}
 	if len(wanted) > maxKeys {
 		return fmt.Errorf("swim: %d keys are too many for a keyring; use at most %d", len(wanted), maxKeys)
 	}

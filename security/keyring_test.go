@@ -1,7 +1,11 @@
 package security
 
 import (
+	"crypto/fips140"
 	"encoding/binary"
+	"errors"
+	"os"
+	"os/exec"
 	"slices"
 	"strings"
 	"testing"
@@ -152,5 +156,20 @@ func TestKeysOfOneID(t *testing.T) {
 		expect(t, b, sealOf(t, a, "2"), envelope.ErrForged)
 		sealOf(t, c, "1")
 		expect(t, b, sealOf(t, c, "2"), nil)
+	}
+}
+
+// Go reads the setting when a process starts.
+func TestNoNodeStartsInFIPSOnlyMode(t *testing.T) {
+	if fips140.Enforced() {
+		if err := NewSealer(NewKeyring(GenerateKey())).Validate(); !errors.Is(err, errFIPS) {
+			t.Error(err)
+		}
+		return
+	}
+	test := exec.Command(os.Args[0], "-test.v", "-test.run=^"+t.Name()+"$")
+	test.Env = append(os.Environ(), "GODEBUG=fips140=only")
+	if out, err := test.CombinedOutput(); err != nil || !strings.Contains(string(out), "--- PASS") {
+		t.Errorf("%v\n%s", err, out)
 	}
 }

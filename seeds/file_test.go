@@ -18,6 +18,9 @@ func TestFile(t *testing.T) {
 	}
 	for text, want := range map[string][]string{
 		"":                          nil,
+		"\ufeffa # one\r'b'\r":      {"a", "b"},
+		"\xff\xfea\x00\r\x00\n\x00": {"a"},
+		`["a", "[::1]:2"]`:          {"a", "[::1]:2"},
 		"a":                         {"a"},
 		"# ours\n\n a:1 # old\r\nb": {"a:1", "b"},
 		"[::1]:7946\n#c\n":          {"[::1]:7946"},
@@ -36,6 +39,19 @@ func TestFile(t *testing.T) {
 		}
 		if got, err := read(t.Context()); (err == nil) != ok || ok && len(got) != 1 {
 			t.Errorf("%d bytes: %d seeds, %v", size, len(got), err)
+		}
+	}
+}
+
+func TestInvalidLineLeavesTheOthers(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "seeds")
+	for _, line := range []string{"b, c", "b 7946", `"b`, "caf\xe9"} {
+		if err := os.WriteFile(path, []byte("a\n"+line+"\nz"), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		got, err := File(path)(t.Context())
+		if !slices.Contains(got, "a") || !slices.Contains(got, "z") || err == nil || !strings.Contains(err.Error(), "seeds:2: ") {
+			t.Errorf("%q: %q, %v", line, got, err)
 		}
 	}
 }

@@ -15,6 +15,8 @@ import (
 	"strings"
 	"text/tabwriter"
 	"unicode"
+
+	"github.com/swim-go/swim/internal/control"
 )
 
 // systemSocket is the socket of an agent that runs as a service.
@@ -112,7 +114,7 @@ func (c *call) ask(ctx context.Context, path string, body, value any) error {
 		return err
 	}
 	defer func() { _ = response.Close() }()
-	if err := json.NewDecoder(response).Decode(value); err != nil {
+	if err := newResponses(response).next(value); err != nil {
 		return fmt.Errorf("swim: the agent's answer cannot be read: %w", err)
 	}
 	return nil
@@ -126,9 +128,9 @@ func stream[T any](ctx context.Context, c *call, path string, body any, each fun
 		return err
 	}
 	defer func() { _ = response.Close() }()
-	for lines := json.NewDecoder(response); ; {
+	for lines := newResponses(response); ; {
 		value := new(T)
-		switch err := lines.Decode(value); {
+		switch err := lines.next(value); {
 		case errors.Is(err, io.EOF) || ctx.Err() != nil:
 			return nil
 		case err != nil:
@@ -138,6 +140,26 @@ func stream[T any](ctx context.Context, c *call, path string, body any, each fun
 			return err
 		}
 	}
+}
+
+// responses reads JSON values of up to control.MaxResponseBytes each.
+type responses struct {
+	body    *io.LimitedReader
+	decoder *json.Decoder
+}
+
+func newResponses(r io.Reader) responses {
+	body := &io.LimitedReader{R: r}
+	return responses{body, json.NewDecoder(body)}
+}
+
+func (r responses) next(value any) error {
+	r.body.N = control.MaxResponseBytes
+	err := r.decoder.Decode(value)
+	if err != nil && r.body.N == 0 {
+		return fmt.Errorf("it has more than the limit of %d bytes; check that -socket is that of an agent", control.MaxResponseBytes)
+	}
+	return err
 }
 
 // print prints a value as JSON.

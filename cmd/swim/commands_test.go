@@ -3,8 +3,10 @@ package main
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"net"
 	"net/http"
+	"os"
 	"path/filepath"
 	"regexp"
 	"strings"
@@ -131,9 +133,29 @@ func TestCommands(t *testing.T) {
 
 func TestKeyStatusIsFresh(t *testing.T) {
 	bubble(t, func(t *testing.T, _ *swimtest.Cluster) {
-		expect(t, "keys status", 0, `^\w{8}: ada, bob, cora\n$`)
-		id := strings.Fields(expect(t, "keys rotate", 0, `^add`))[1]
+		old := expect(t, "keys status", 0, `^\w{8}: ada, bob, cora\n$`)[:8]
+		id := strings.Fields(expect(t, "keys rotate", 0, `(?s)^add.*remove +`+old))[1]
 		expect(t, "keys status", 0, id)
+	})
+}
+
+// JSON takes six bytes for each zero.
+func TestPayloadLimits(t *testing.T) {
+	defer func(before *os.File) { os.Stdin = before }(os.Stdin)
+	bubble(t, func(t *testing.T, _ *swimtest.Cluster) {
+		for _, c := range []struct {
+			bytes  int64
+			status int
+			want   string
+		}{{400_000, 0, `^$`}, {1<<20 + 1, 1, `1048576`}, {64 << 20, 1, `standard input.*limit`}} {
+			zeros, err := os.Create(filepath.Join(t.TempDir(), "zeros"))
+			if err = errors.Join(err, zeros.Truncate(c.bytes)); err != nil {
+				t.Fatal(err)
+			}
+			os.Stdin = zeros
+			expect(t, "broadcast c -", c.status, c.want)
+			_ = zeros.Close()
+		}
 	})
 }
 

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -20,9 +21,11 @@ const keysDetails = `
   rotate    replace the key at all members; run it again if it stops
   reload    read the key file again, at this member alone
 
-In a rotation, the new key travels sealed with the old one. After a leak,
-distribute key files and use reload instead. A member that has left needs the
-new key file before it returns.
+rotate is not the procedure for a leaked key: it sends the new key sealed with
+the old one, so anyone with the old key can read it. After a leak, copy a new
+key file to each member and use reload; see "If a key leaks" in SECURITY.md.
+
+A member that has left needs the new key file before it returns.
 `
 
 func keysCommand(c *call) func(context.Context, []string) error {
@@ -67,7 +70,11 @@ func (c *call) changeKeys(ctx context.Context, request control.Keys) error {
 		if c.json {
 			return c.print(p)
 		}
-		c.printf("%-7s %s  %s\n", p.Step, p.Key, counted(p.Members, "member"))
+		keys := p.Key
+		if p.Step == "remove" {
+			keys = cmp.Or(strings.Join(p.Removed, ","), "all but "+p.Key) // an earlier agent does not name them
+		}
+		c.printf("%-7s %s  %s\n", p.Step, keys, counted(p.Members, "member"))
 		return nil
 	})
 	if err == nil && !finished {

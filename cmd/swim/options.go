@@ -2,7 +2,6 @@ package main
 
 import (
 	"cmp"
-	"encoding/json"
 	"flag"
 	"fmt"
 	"log/slog"
@@ -67,7 +66,7 @@ func (o *options) load(f *flag.FlagSet) error {
 	}
 	given := make(map[string]bool)
 	f.Visit(func(f *flag.Flag) { given[f.Name] = f.Name != "tag" })
-	return o.read(func(name, value string) error {
+	return readConfig(o.file, func(name, value string) error {
 		if given[name] || name == "tag" && o.given[strings.SplitN(value, "=", 2)[0]] != "" {
 			return nil
 		}
@@ -78,56 +77,11 @@ func (o *options) load(f *flag.FlagSet) error {
 	})
 }
 
-// read calls set for each flag in the file.
-func (o *options) read(set func(name, value string) error) error {
-	if o.file == "" {
-		return nil
-	}
-	text, err := os.ReadFile(o.file)
-	if err != nil {
-		return fmt.Errorf("swim: -config: %w", err)
-	}
-	var flags map[string]any
-	if err := json.Unmarshal(text, &flags); err != nil {
-		return usageError{fmt.Sprintf("-config %s is not valid JSON: %v", o.file, err)}
-	}
-	for name, value := range flags {
-		values, err := flagValues(name, value)
-		for _, value := range values {
-			err = cmp.Or(err, set(name, value))
-		}
-		if err != nil {
-			return usageError{fmt.Sprintf("-config %s: %s: %v", o.file, name, err)}
-		}
-	}
-	return nil
-}
-
-// flagValues returns a JSON value as the values of a flag.
-func flagValues(name string, value any) (texts []string, err error) {
-	values, isList := value.([]any)
-	if !isList || name != "tag" && name != "seeds" {
-		values = []any{value}
-	}
-	for _, value := range values {
-		switch value.(type) {
-		case string, float64, bool:
-			texts = append(texts, fmt.Sprint(value))
-		default:
-			return nil, fmt.Errorf("%v is not a string or a number", value)
-		}
-	}
-	if name == "seeds" {
-		texts = []string{strings.Join(texts, ",")}
-	}
-	return texts, nil
-}
-
 // reloadTags returns the tags in the file as it is now, and those on the
 // command line.
 func (o *options) reloadTags() (map[string]string, error) {
 	set := make(pairs)
-	err := o.read(func(name, value string) error {
+	err := readConfig(o.file, func(name, value string) error {
 		if name == "tag" {
 			return set.Set(value)
 		}

@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -16,6 +17,7 @@ import (
 
 	"github.com/swim-go/swim"
 	"github.com/swim-go/swim/internal/control"
+	"github.com/swim-go/swim/internal/textfile"
 	"github.com/swim-go/swim/ops/status"
 	"github.com/swim-go/swim/tags"
 )
@@ -254,7 +256,10 @@ func payload(text string) (string, error) {
 	if text != "-" {
 		return text, nil
 	}
-	all, err := io.ReadAll(os.Stdin)
+	all, err := textfile.ReadAll(os.Stdin, control.MaxPayloadBytes)
+	if errors.Is(err, textfile.ErrTooLarge) {
+		return "", fmt.Errorf("swim: the standard input is %w; send less: an agent takes payloads of up to 1 MiB", err)
+	}
 	return string(all), err
 }
 

@@ -1,6 +1,6 @@
 // Customsealer runs nodes with a Sealer of its own, for programs that may use
 // only the cryptography of Go's FIPS 140-3 module. Try it with
-// GODEBUG=fips140=only, in which examples/encrypted panics.
+// GODEBUG=fips140=only, in which examples/encrypted does not start.
 package main
 
 import (

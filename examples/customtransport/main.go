@@ -19,7 +19,9 @@ import (
 type unix struct{ *net.UnixConn }
 
 func listenUnix(path string) (unix, error) {
-	os.Remove(path) // the socket of an earlier process
+	if info, err := os.Lstat(path); err == nil && info.Mode().Type() == os.ModeSocket {
+		os.Remove(path) // that of an earlier process
+	}
 	conn, err := net.ListenUnixgram("unixgram", &net.UnixAddr{Name: path, Net: "unixgram"})
 	return unix{conn}, err
 }

@@ -1,26 +1,63 @@
 package atomicfile
 
 import (
+	"errors"
 	"os"
 	"path/filepath"
+	"sync"
 	"testing"
+	"time"
 )
 
+func check(t *testing.T, errs ...error) {
+	t.Helper()
+	if err := errors.Join(errs...); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// The part that a killed process has left is removed, and no file of the user.
 func TestWriteReplacesTheFile(t *testing.T) {
-	dir := t.TempDir()
+	dir, past := t.TempDir(), time.Now().Add(-time.Hour)
 	path := filepath.Join(dir, "file")
+	for _, other := range []string{path + ".tmp", filepath.Join(dir, tempPrefix("file")+"1")} {
+		check(t, os.WriteFile(other, []byte("other"), 0o400), os.Chtimes(other, past, past))
+	}
 	for _, content := range []string{"first", "second"} {
-		if err := os.WriteFile(path+".tmp", []byte("left behind"), 0o400); err != nil {
-			t.Fatal(err)
-		}
-		if err := Write(path, []byte(content)); err != nil {
-			t.Fatal(err)
-		}
+		check(t, Write(path, []byte(content)))
 		wantFile(t, path, content)
 	}
-	if left, err := os.ReadDir(dir); err != nil || len(left) != 1 {
+	wantFile(t, path+".tmp", "other")
+	if left, err := os.ReadDir(dir); err != nil || len(left) != 2 {
 		t.Errorf("%v, %v", left, err)
 	}
+}
+
+func TestWritersShareAFile(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "file")
+	var writers sync.WaitGroup
+	for range 16 {
+		writers.Go(func() {
+			if err := Write(path, []byte("whole")); err != nil {
+				t.Error(err)
+			}
+			wantFile(t, path, "whole")
+		})
+	}
+	writers.Wait()
+}
+
+func TestSetAsideKeepsEachFileOnce(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "file")
+	for _, number := range []string{"1", "2"} {
+		check(t, Write(path, []byte(number)))
+		for range 2 {
+			if aside, err := SetAside(path); err != nil || aside != path+".saved-"+number {
+				t.Errorf("%s, %v", aside, err)
+			}
+		}
+	}
+	wantFile(t, path+".saved-1", "1")
 }
 
 // A symbolic link stays, and what it leads to is replaced: also through several

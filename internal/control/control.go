@@ -8,6 +8,18 @@ import (
 	"github.com/swim-go/swim"
 )
 
+const (
+	// MaxPayloadBytes is the maximum size of a payload in a request. The limit
+	// of the node applies too.
+	MaxPayloadBytes = 2 << 20
+	// MaxRequestBytes is the maximum size of a request. JSON takes up to six
+	// bytes for one of a payload.
+	MaxRequestBytes = 6*MaxPayloadBytes + 1<<20
+	// MaxResponseBytes is the maximum size of a response, or of one of its
+	// lines.
+	MaxResponseBytes = 256 << 20
+)
+
 // Change is an event and its time. The response to a request for events has one
 // on each line.
 type Change struct {
@@ -75,5 +87,8 @@ type KeyStep struct {
 	Step    string `json:"step,omitempty"`
 	Key     string `json:"key,omitempty"`
 	Members int    `json:"members,omitempty"`
-	Error   string `json:"error,omitempty"`
+	// Removed has the IDs of the keys that the step "remove" has removed. Key
+	// is the one that stays.
+	Removed []string `json:"removed,omitempty"`
+	Error   string   `json:"error,omitempty"`
 }

@@ -59,14 +59,13 @@ func invalid(format string, args ...any) error {
 	return badRequest{fmt.Errorf("swim: "+format, args...)}
 }
 
-// maxBody is the maximum size of a request.
-const maxBody = 2 << 20
-
 func read[T any](w http.ResponseWriter, r *http.Request) (*T, error) {
 	request := new(T)
-	in := json.NewDecoder(http.MaxBytesReader(w, r.Body, maxBody))
+	in := json.NewDecoder(http.MaxBytesReader(w, r.Body, control.MaxRequestBytes))
 	in.DisallowUnknownFields()
-	if err := in.Decode(request); err != nil {
+	if err := in.Decode(request); errors.As(err, new(*http.MaxBytesError)) {
+		return nil, invalid("the request is too large: more than the limit of %d bytes", control.MaxRequestBytes)
+	} else if err != nil {
 		return nil, invalid("the request is not valid JSON for this path: %w", err)
 	}
 	return request, nil

@@ -39,9 +39,25 @@ func (s *Status) rotate(ctx context.Context, without []string, report func(contr
 		if err != nil {
 			return fmt.Errorf("swim: stopped at %q after %s did it; run this again when the cause is gone: %w", step, counted(done, "member"), err)
 		}
-		report(control.KeyStep{Step: step, Key: id, Members: done})
+		taken := control.KeyStep{Step: step, Key: id, Members: done}
+		if step == removeKeys {
+			taken.Removed = otherKeys(views, id)
+		}
+		report(taken)
 	}
 	return nil
+}
+
+// otherKeys returns the IDs of the keys of all members, except one.
+func otherKeys(views []*View, except string) (ids []string) {
+	for _, v := range views {
+		for _, id := range v.Keys {
+			if id != except && !slices.Contains(ids, id) {
+				ids = append(ids, id)
+			}
+		}
+	}
+	return ids
 }
 
 // confirm checks that all members are ready for a step. Each has confirmed the

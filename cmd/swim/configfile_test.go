@@ -1,0 +1,62 @@
+package main
+
+import (
+	"flag"
+	"fmt"
+	"os"
+	"path/filepath"
+	"reflect"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/swim-go/swim/security"
+)
+
+// An agent of commit de911cb runs with this file. Do not change it.
+func TestStoredConfig(t *testing.T) {
+	f := flag.NewFlagSet("", flag.ContinueOnError)
+	socket, asJSON, timeout := f.String("socket", "", ""), f.Bool("json", false, ""), f.Duration("timeout", 0, "")
+	o := newOptions(f)
+	o.file = "testdata/agent-de911cb.json"
+	want := &options{
+		file: o.file, preset: "wan", name: "zürich<1>", cluster: "7", bind: "127.0.0.1:0", advertise: "127.0.0.2",
+		seeds: "127.0.0.3:7946,dns:localhost,file:seeds.txt", minMembers: 2, tags: pairs{"role": "db", "query": "a=b"},
+		keyFile: "keyring.txt", snapshot: "snapshot.txt", http: "127.0.0.1:0", log: "json", onEvent: "cat", given: pairs{},
+	}
+	if err := o.load(f); err != nil || !reflect.DeepEqual(o, want) || *socket != "agent.sock" || !*asJSON || *timeout != 5*time.Second {
+		t.Errorf("%+v, %v", o, err)
+	}
+}
+
+func TestConfigAsPeopleSaveIt(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "f")
+	for text, want := range map[string]string{
+		"\ufeff{\"name\": \"ada\"}\r\n":       "name:ada <nil>",
+		`{"tags": {"role": "db"}}`:            "tag:role=db <nil>",
+		"{\n\"tags\": {\"port\": 1}}":         "f:2: tags: the value of a tag is not a string",
+		"{\r\"name\": \"ada\",\r}":            "f:2: line 2 is not valid JSON: it has a trailing comma",
+		"{\n\n\"name\": {}}":                  "f:3: name: the value is a list, an object",
+		strings.Repeat(" ", maxConfigBytes+1): "limit of 1048576 bytes",
+	} {
+		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		got := ""
+		err := readConfig(path, func(name, value string) error { got += name + ":" + value; return nil })
+		if got = fmt.Sprint(got, " ", err); !strings.Contains(got, want) {
+			t.Errorf("%.40q: %s, want %s", text, got, want)
+		}
+	}
+}
+
+func TestMisplacedKeyIsNotPrinted(t *testing.T) {
+	key := security.GenerateKey().Secret()
+	for _, place := range []string{"-key-file", "-config", "-seeds"} {
+		out := new(output)
+		status := run(t.Context(), []string{"agent", "-bind", "127.0.0.1:0", "-socket", filepath.Join(t.TempDir(), "s"), place, key}, out, out)
+		if status == 0 || strings.Contains(out.String(), key[10:30]) || !strings.Contains(out.String(), "looks like a key") {
+			t.Errorf("%s: exit %d: %s", place, status, out)
+		}
+	}
+}

@@ -1,0 +1,5 @@
+//go:build unix && !linux
+
+package atomicfile
+
+func keepACL(_, _ string) error { return nil }

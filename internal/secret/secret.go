@@ -1,0 +1,55 @@
+// Package secret keeps keys out of errors and logs, if a user has given one in
+// place of a path, an address or the ID of a key.
+package secret
+
+import (
+	"os"
+	"regexp"
+	"strings"
+	"sync"
+	"unicode"
+)
+
+// Hidden stands for a key.
+const Hidden = "[hidden: it looks like a key]"
+
+// words matches base64 and hex of 16 bytes or more.
+var words = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`[A-Za-z0-9+/_-]{22,}=*`) })
+
+// Hide returns text without the words that look like keys.
+func Hide(text string) string {
+	return words().ReplaceAllStringFunc(text, func(word string) string {
+		if isKey(word) {
+			return Hidden
+		}
+		return word
+	})
+}
+
+// HidePath is Hide for a path. A key may have slashes, but does not lead into a
+// directory that exists.
+func HidePath(path string) string {
+	for end := len(path) - 1; end > 0; end-- {
+		if os.IsPathSeparator(path[end]) && !os.IsPathSeparator(path[end-1]) {
+			if _, err := os.Stat(path[:end]); err == nil {
+				return path[:end+1] + Hide(path[end+1:])
+			}
+		}
+	}
+	return Hide(path)
+}
+
+// isKey tells keys from long names. Those have no padding, and few capitals or
+// only capitals: in random base64, two letters in five are of each case.
+func isKey(word string) bool {
+	upper, lower := 0, 0
+	for _, r := range word {
+		if unicode.IsUpper(r) {
+			upper++
+		} else if unicode.IsLower(r) {
+			lower++
+		}
+	}
+	hex := strings.Trim(word, "0123456789abcdefABCDEF") == ""
+	return strings.HasSuffix(word, "=") && upper > 0 || hex && len(word) >= 64 || len(word) >= 40 && min(upper, lower) >= len(word)/8
+}

@@ -1,0 +1,35 @@
+package secret
+
+import (
+	"encoding/base64"
+	"encoding/hex"
+	"math/rand/v2"
+	"path/filepath"
+	"testing"
+)
+
+func TestKeysAreHidden(t *testing.T) {
+	random, key := rand.NewChaCha8([32]byte{1}), make([]byte, 32)
+	for range 500 {
+		_, _ = random.Read(key)
+		for _, text := range []string{
+			base64.StdEncoding.EncodeToString(key), base64.RawURLEncoding.EncodeToString(key),
+			base64.StdEncoding.EncodeToString(key[:16]), hex.EncodeToString(key),
+		} {
+			if Hide(`"`+text+`"`) != `"`+Hidden+`"` || HidePath(text) != Hidden || HidePath("./"+text) != "./"+Hidden {
+				t.Errorf("%s is shown", text)
+			}
+		}
+	}
+}
+
+func TestNamesAndPathsOfAnyLengthAreShown(t *testing.T) {
+	for _, text := range []string{
+		"", "c042327d", "/var/lib/swim/cluster/production/secret/key", filepath.Join(t.TempDir(), "none", "keys"),
+		"swim-gossip-production-europe-west-7d9f8b6c5d-x2v4q.default.svc:7946",
+	} {
+		if got := HidePath(text); got != text {
+			t.Errorf("%s is shown as %s", text, got)
+		}
+	}
+}

@@ -3,6 +3,7 @@ package interop
 import (
 	"context"
 	"fmt"
+	"path/filepath"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -222,4 +223,34 @@ func TestTheOtherOfTwoVanishes(t *testing.T) {
 			_ = n.Close()
 		}
 	})
+}
+
+func TestSnapshotFindsOnlyItsOwnMembers(t *testing.T) {
+	for next, want := range map[string]int{"b": 2, "other": 1} {
+		synctest.Test(t, func(t *testing.T) {
+			network, path := transport.NewMemoryNetwork(1), filepath.Join(t.TempDir(), "snapshot")
+			run := func(peer string, seeds ...string) int {
+				var nodes []*swim.Node
+				for i, cfg := range []swim.Config{{Name: peer}, {Name: "a", Snapshot: path, Seeds: seeds}} {
+					m, err := network.Listen(fmt.Sprintf("10.0.0.%d:7946", i+1))
+					if err != nil {
+						t.Fatal(err)
+					}
+					cfg.Transport = listen(t, m, Config{})
+					node, err := swim.Start(cfg)
+					if err != nil {
+						t.Fatal(err)
+					}
+					defer node.Close()
+					nodes = append(nodes, node)
+				}
+				time.Sleep(time.Minute)
+				return len(nodes[0].Members())
+			}
+			run("b", "10.0.0.1:7946")
+			if got := run(next); got != want {
+				t.Errorf("%s has %d members, want %d", next, got, want)
+			}
+		})
+	}
 }

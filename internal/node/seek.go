@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"math/rand/v2"
 	"slices"
 	"sync/atomic"
@@ -144,17 +145,19 @@ func (s *seeker) findCluster(quiet bool) bool {
 	ctx, cancel := context.WithTimeout(s.node.context, seedTimeout)
 	defer cancel()
 	found, problems := s.lookUp(ctx)
-	remembered := s.remembered(ctx)
+	remembered := s.remembered(ctx, found)
 	if s.only.Store(len(found)+len(remembered)+len(problems) == 0); s.only.Load() {
 		return true
 	}
 	accepted, failed := s.contact(ctx, alternate(found, remembered, maxSeedAddrs))
-	problems = append(problems, failed...)
 	switch {
 	case accepted > 0:
 		s.node.log.info("joined the cluster", "seeds", accepted)
+		if len(problems) > 0 {
+			s.node.log.warn("some seeds cannot be used", "error", summarize(problems))
+		}
 	case !quiet && s.node.context.Err() == nil:
-		s.node.log.warn("no seed accepted this node, retrying", "error", summarize(problems))
+		s.node.log.warn("no seed accepted this node, retrying", "error", summarize(append(problems, failed...)))
 	}
 	return accepted > 0
 }
@@ -218,12 +221,20 @@ func (s *seeker) lookUp(ctx context.Context) ([]seed, []error) {
 	return found, problems
 }
 
-// remembered returns the addresses in the snapshot, in random order.
-func (s *seeker) remembered(ctx context.Context) []seed {
+// remembered returns the addresses in the snapshot that are not among the given
+// seeds, in random order.
+func (s *seeker) remembered(ctx context.Context, given []seed) []seed {
 	if s.snapshot == nil {
 		return nil
 	}
-	found, _ := s.resolve(ctx, s.snapshot.addrs())
+	names := s.snapshot.members()
+	for _, g := range given {
+		delete(names, g.addr)
+	}
+	found, _ := s.resolve(ctx, slices.Collect(maps.Keys(names)))
+	for i := range found {
+		found[i].member = names[found[i].text]
+	}
 	return found
 }
 

@@ -43,7 +43,7 @@ func TestTooManySeeds(t *testing.T) {
 func TestSeedsAndSnapshotTakeTurns(t *testing.T) {
 	seeds := func(addrs ...string) (s []seed) {
 		for _, addr := range addrs {
-			s = append(s, seed{addr, addr})
+			s = append(s, seed{text: addr, addr: addr})
 		}
 		return s
 	}
@@ -52,10 +52,10 @@ func TestSeedsAndSnapshotTakeTurns(t *testing.T) {
 		want string
 	}{
 		{nil, nil, "[]"},
-		{seeds("a", "b", "c", "d"), nil, "[{a a} {b b} {c c}]"},
-		{nil, seeds("x"), "[{x x}]"},
-		{seeds("a", "b", "c"), seeds("x", "y"), "[{a a} {x x} {b b}]"},
-		{seeds("a", "b"), seeds("a", "x"), "[{a a} {b b} {x x}]"},
+		{seeds("a", "b", "c", "d"), nil, "[{a a } {b b } {c c }]"},
+		{nil, seeds("x"), "[{x x }]"},
+		{seeds("a", "b", "c"), seeds("x", "y"), "[{a a } {x x } {b b }]"},
+		{seeds("a", "b"), seeds("a", "x"), "[{a a } {b b } {x x }]"},
 	} {
 		if got := fmt.Sprint(alternate(test.a, test.b, 3)); got != test.want {
 			t.Errorf("%v and %v: %s, want %s", test.a, test.b, got, test.want)

@@ -1,0 +1,131 @@
+// These tests open the files in testdata/stored at the root, which every later
+// version has to read. Never write those files again; add new ones.
+//
+// Commit de911cb wrote snapshot.txt (by an agent) and keyring.txt (by
+// Keyring.Save). The other files have their commit in the name. All keys are
+// for these tests alone.
+package stored_test
+
+import (
+	"crypto/ed25519"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"slices"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/swim-go/swim"
+	"github.com/swim-go/swim/security"
+	"github.com/swim-go/swim/transport"
+)
+
+const storedEpoch = 1798196324883139577
+
+func check(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// private returns a copy: a node rewrites its snapshot, and git keeps no mode 600.
+func private(t *testing.T, name string) string {
+	data, err := os.ReadFile(filepath.Join("..", "..", "testdata", "stored", name))
+	check(t, err)
+	path := filepath.Join(t.TempDir(), name)
+	check(t, os.WriteFile(path, data, 0o600))
+	return path
+}
+
+func keyring(t *testing.T) *security.Keyring {
+	keys, err := security.LoadKeyring(private(t, "keyring.txt"))
+	check(t, err)
+	return keys
+}
+
+func TestStoredKeyring(t *testing.T) {
+	want := []string{"cad8a82f", "f050c8cd", "217a26c7"}
+	if got := keyring(t).Keys(); !slices.Equal(got, want) {
+		t.Errorf("keys %v, want %v", got, want)
+	}
+}
+
+// Each member is in turn the only one that runs, and seals with another of the
+// keys. The clock of a bubble is in 2000, so the epoch has to come from the file.
+func TestStoredSnapshot(t *testing.T) {
+	for i, m := range []swim.Member{
+		{Name: "bob", Addr: "127.74.0.2:7946"},
+		{Name: "zürich<1>", Addr: "127.74.0.3:7946"},
+		{Name: "dan", Addr: "127.74.0.4:7946"}, // had failed
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			network := transport.NewMemoryNetwork(1)
+			start := func(name, addr, snapshot string, primary int) *swim.Node {
+				keys := keyring(t)
+				check(t, keys.Use(keys.Keys()[primary]))
+				endpoint, err := network.Listen(addr)
+				check(t, err)
+				n, err := swim.Start(swim.Config{
+					Name: name, Cluster: "stored", Snapshot: snapshot, Transport: endpoint,
+					Sealer: security.NewSealer(keys), Logger: slog.New(slog.DiscardHandler),
+				})
+				check(t, err)
+				t.Cleanup(func() { _ = n.Close() })
+				return n
+			}
+			start(m.Name, m.Addr, "", i)
+			ada := start("ada", "127.74.0.1:7946", private(t, "snapshot.txt"), 0)
+			time.Sleep(time.Minute)
+			if got, ok := ada.Member(m.Name); !ok || got.State != swim.Alive {
+				t.Errorf("%s was not found again", m.Name)
+			}
+			if got := ada.Local().Epoch; got <= storedEpoch {
+				t.Errorf("epoch %d is not above the stored one", got)
+			}
+		})
+	}
+}
+
+// The token is signed with the key of an all-zero seed.
+func TestEarlierToken(t *testing.T) {
+	token, err := os.ReadFile(private(t, "token-b8bd211.txt"))
+	check(t, err)
+	admit := security.RequireToken("stored", ed25519.NewKeyFromSeed(make([]byte, 32)).Public().(ed25519.PublicKey))
+	check(t, admit(swim.Member{Name: "bob", Addr: "127.74.0.2:7946"}, string(token)))
+	if admit(swim.Member{Name: "eve", Addr: "127.74.0.2:7946"}, string(token)) == nil {
+		t.Error("the token admits another name")
+	}
+}
+
+func TestEarlierPassphrase(t *testing.T) {
+	key, err := security.KeyFromPassphrase("a passphrase for this test alone", "stored")
+	check(t, err)
+	if got := key.ID(); got != "c042327d" {
+		t.Errorf("key %s, want c042327d", got)
+	}
+}
+
+func TestEarlierSnapshot(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		network := transport.NewMemoryNetwork(1)
+		start := func(name, addr, snapshot string) *swim.Node {
+			endpoint, err := network.Listen(addr)
+			check(t, err)
+			n, err := swim.Start(swim.Config{Name: name, Cluster: "stored", Snapshot: snapshot, Transport: endpoint})
+			check(t, err)
+			t.Cleanup(func() { _ = n.Close() })
+			return n
+		}
+		start("bob", "127.74.0.2:7946", "")
+		ada := start("ada", "127.74.0.1:7946", private(t, "snapshot-b8bd211.txt"))
+		time.Sleep(time.Minute)
+		if got, ok := ada.Member("bob"); !ok || got.State != swim.Alive {
+			t.Error("bob was not found again")
+		}
+		if got := ada.Local().Epoch; got <= 1798199030908859160 {
+			t.Errorf("epoch %d is not above the stored one", got)
+		}
+	})
+}

@@ -1,39 +1,78 @@
 // Command node is one member for the command upgrade. It is compiled with two
-// versions of swim, so it uses only what both have. It prints what it sees, and
-// each line of its standard input is a broadcast. At the end of that, it leaves.
+// versions of swim, so it uses only the API of the older one. Its arguments are
+// seeds. It prints its events, and each line of its standard input is a
+// broadcast. At the end of the input, it leaves.
 package main
 
 import (
 	"bufio"
 	"context"
+	"errors"
+	"flag"
 	"fmt"
+	"io/fs"
 	"os"
 	"time"
 
 	"github.com/swim-go/swim"
+	"github.com/swim-go/swim/security"
 )
 
-type printer struct{ swim.DelegateFuncs }
-
-func (printer) NotifyEvent(e swim.Event) { fmt.Println(e.Kind, e.Member.Name) }
-
-func (printer) NotifyBroadcast(_ swim.Member, _ string, payload []byte) {
-	fmt.Println("received", string(payload))
-}
-
 func main() {
-	name, bind, seeds := os.Args[1], os.Args[2], os.Args[3:]
-	node, err := swim.Start(swim.Config{Name: name, Bind: bind, Seeds: seeds, Delegate: printer{}})
+	cfg := swim.Config{
+		Timing: swim.Timing{SuspicionMult: 5}, // for busy machines
+		Delegate: swim.DelegateFuncs{
+			Event:     func(e swim.Event) { fmt.Println(e.Kind, e.Member.Name) },
+			Message:   func(_ swim.Member, payload []byte) { fmt.Println("packet", string(payload)) },
+			Broadcast: func(_ swim.Member, _ string, payload []byte) { fmt.Println("received", string(payload)) },
+		},
+	}
+	flag.StringVar(&cfg.Name, "name", "", "the name of the member")
+	flag.StringVar(&cfg.Bind, "bind", "127.0.0.1:0", "the address to listen on")
+	flag.StringVar(&cfg.Snapshot, "snapshot", "", "the snapshot file")
+	keyFile := flag.String("keys", "", "the key file; without one, messages are not sealed")
+	flag.Parse()
+	cfg.Seeds = flag.Args()
+	if *keyFile != "" {
+		cfg.Sealer = security.NewSealer(keyring(*keyFile))
+	}
+	node, err := swim.Start(cfg)
 	check(err)
-	fmt.Println("started", name)
+	fmt.Println("started", cfg.Name)
+	go report(node)
 	lines := bufio.NewScanner(os.Stdin)
 	for lines.Scan() {
 		check(node.Broadcast(context.Background(), "upgrade", lines.Bytes()))
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
-	defer cancel()
-	check(node.Leave(ctx))
+	check(node.Leave(context.Background()))
 	check(node.Close())
+}
+
+// keyring loads or creates a key file. It also saves it, so that the next
+// process reads a file of this version.
+func keyring(path string) *security.Keyring {
+	if _, err := os.Stat(path); errors.Is(err, fs.ErrNotExist) {
+		check(security.NewKeyring(security.GenerateKey(), security.GenerateKey()).Save(path))
+	}
+	keys, err := security.LoadKeyring(path)
+	check(err)
+	check(keys.Save(path))
+	return keys
+}
+
+// report keeps sending the process ID to all members, because streams would
+// hide a broken packet format. It also prints the first drop of plain text.
+func report(node *swim.Node) {
+	dropped := false
+	for range time.Tick(100 * time.Millisecond) {
+		for _, m := range node.Members() {
+			_ = node.SendPacket(context.Background(), m.Name, fmt.Append(nil, os.Getpid()))
+		}
+		if !dropped && node.Stats().Drops.Unsealed > 0 {
+			dropped = true
+			fmt.Println("dropped unsealed")
+		}
+	}
 }
 
 func check(err error) {

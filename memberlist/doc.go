@@ -1,7 +1,9 @@
 // Package memberlist offers the interface of github.com/hashicorp/memberlist
 // v0.7.0 on top of swim. A program changes to it with one line in its go.mod:
 //
-//	replace github.com/hashicorp/memberlist => github.com/swim-go/swim/memberlist v0.1.0
+//	replace github.com/hashicorp/memberlist => github.com/swim-go/swim/memberlist latest
+//
+// Then "go mod tidy" turns "latest" into a version.
 //
 // Its nodes are members of the same clusters as before, because they speak the
 // same protocol. So a fleet can change one process at a time, and back.

@@ -5,7 +5,7 @@ go 1.26.0
 require (
 	github.com/hashicorp/go-metrics v0.6.1
 	github.com/hashicorp/go-sockaddr v1.0.7
-	github.com/swim-go/swim v0.1.0 // the first release with interop
+	github.com/swim-go/swim v0.0.0-20261225072510-de911cbf40c6
 )
 
 require (

@@ -9,7 +9,7 @@
 //	go run . survivor -n 5     all members but one are killed
 //	go run . anyaddr           members that listen on all addresses
 //	go run . loss              a fifth of all packets is lost
-//	go run . release           a program gets swim by the replace line, as from a module proxy
+//	go run . callbacks         a program gets the same calls of its delegates over both
 //
 // It starts real processes on the loopback interface. Go has to be installed.
 package main
@@ -31,13 +31,13 @@ type options struct {
 }
 
 var commands = map[string]func(options) error{
-	"suites": suites, "rules": rules, "release": release,
+	"suites": suites, "rules": rules, "callbacks": callbacks,
 	"mixed": mixed, "rolling": rolling, "stall": stall, "survivor": survivor, "anyaddr": anyAddress, "loss": loss,
 }
 
 func main() {
 	if len(os.Args) < 2 || commands[os.Args[1]] == nil {
-		fmt.Fprintln(os.Stderr, "usage: go run . suites|rules|mixed|rolling|stall|survivor|anyaddr|loss|release [flags]")
+		fmt.Fprintln(os.Stderr, "usage: go run . suites|rules|mixed|rolling|stall|survivor|anyaddr|loss|callbacks [flags]")
 		os.Exit(2)
 	}
 	var o options

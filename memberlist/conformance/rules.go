@@ -7,9 +7,11 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strconv"
+	"strings"
 )
 
 const (
+	rootModule = "github.com/swim-go/swim"
 	theirPath  = "github.com/hashicorp/memberlist"
 	ourPath    = rootModule + "/memberlist"
 	eitherPath = ourPath + "/conformance/testdata/either"
@@ -62,4 +64,22 @@ func copyRules(dir, path string) (copies []string, err error) {
 		copies = append(copies, file)
 	}
 	return copies, nil
+}
+
+// callbacks runs testdata/program over both implementations, and compares the
+// calls of the delegates that it prints.
+func callbacks(options) error {
+	var outputs []string
+	for _, i := range both {
+		out, err := command(".", "go", "run", "-modfile="+i.modfile, "./testdata/program")
+		if err != nil {
+			return err
+		}
+		outputs = append(outputs, out)
+	}
+	if outputs[0] != outputs[1] {
+		return fmt.Errorf("the program prints over %s:\n%s\nbut over %s:\n%s", both[0].name, outputs[0], both[1].name, outputs[1])
+	}
+	fmt.Printf("the program prints the same %d lines over both\n", strings.Count(outputs[0], "\n"))
+	return nil
 }

@@ -4,7 +4,7 @@ go 1.26.0
 
 require (
 	github.com/prometheus/client_golang v1.25.0
-	github.com/swim-go/swim v0.1.0 // the first release with ops/metrics
+	github.com/swim-go/swim v0.0.0-20261225072510-de911cbf40c6
 )
 
 require (

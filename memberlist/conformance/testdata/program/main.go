@@ -1,5 +1,5 @@
 // Command program uses memberlist as any program does, and knows nothing of swim.
-// It prints the callbacks of each member in their order. The command release of
+// It prints the callbacks of each member in their order. The command callbacks of
 // the folder above compiles it over both implementations.
 package main
 

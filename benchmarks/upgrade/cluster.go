@@ -128,15 +128,20 @@ func (c *cluster) checkSealed(program string) error {
 // broadcast from there.
 func (c *cluster) replace(i int, program string) error {
 	old := c.processes[i]
-	_ = old.input.Close()
-	select {
-	case <-old.ended:
-	case <-time.After(patience):
-		return fmt.Errorf("%s does not leave", old.name)
+	if _, err := fmt.Fprintln(old.input, "leave"); err != nil {
+		return err
 	}
 	c.processes[i] = nil
 	if err := c.await(old.name+" has left", func(p *process) bool { return p.last(old.name) == "left" }); err != nil {
 		return err
+	}
+	// The process ends only now. Leave does not wait for all members, and on a
+	// busy machine one of them can notice the exit first and report a failure.
+	_ = old.input.Close()
+	select {
+	case <-old.ended:
+	case <-time.After(patience):
+		return fmt.Errorf("%s does not end", old.name)
 	}
 	if err := c.start(i, program); err != nil {
 		return err

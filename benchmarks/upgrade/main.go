@@ -1,6 +1,6 @@
 // Command upgrade replaces the processes of a running cluster one after another
 // by those of the working tree, and back, first in plain text and then sealed.
-// A new process has no seeds: it needs the snapshot of its predecessor, and the
+// A new process has no seeds: it loads the snapshot of its predecessor, and the
 // key file. It exchanges packets with all others and sends a broadcast. No
 // member may be reported as failed, and no broadcast may be lost.
 //

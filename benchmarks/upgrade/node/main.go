@@ -1,7 +1,7 @@
 // Command node is one member for the command upgrade. It is compiled with two
 // versions of swim, so it uses only the API of the older one. Its arguments are
 // seeds. It prints its events, and each line of its standard input is a
-// broadcast. At the end of the input, it leaves.
+// broadcast. It leaves at the line "leave", and ends with the input.
 package main
 
 import (
@@ -41,10 +41,11 @@ func main() {
 	fmt.Println("started", cfg.Name)
 	go report(node)
 	lines := bufio.NewScanner(os.Stdin)
-	for lines.Scan() {
+	for lines.Scan() && lines.Text() != "leave" {
 		check(node.Broadcast(context.Background(), "upgrade", lines.Bytes()))
 	}
 	check(node.Leave(context.Background()))
+	lines.Scan()
 	check(node.Close())
 }
 

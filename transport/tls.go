@@ -128,7 +128,7 @@ func (k *credentials) shake(ctx context.Context, raw *net.TCPConn, conn *tls.Con
 	leaf := chain[0]
 	identity, err := k.identify(leaf)
 	if err != nil {
-		return nil, fmt.Errorf("%w: the certificate of %q: %w", errUnverified, holder(leaf), err)
+		return nil, unverified(rejected(chain, err))
 	}
 	expires := time.Now().Add(k.lifetime(leaf.NotAfter))
 	return &carrier{Conn: conn, raw: raw, identity: identity, expires: expires}, nil

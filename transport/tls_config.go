@@ -106,6 +106,7 @@ func common(c *tls.Config) *tls.Config {
 	// A resumed session does not present certificates.
 	c.SessionTicketsDisabled = true
 	c.ClientSessionCache = nil
+	markRejections(c)
 	return c
 }
 
@@ -114,11 +115,12 @@ func serverSide(c *tls.Config) *tls.Config {
 	server.ClientAuth = tls.RequireAndVerifyClientCert
 	server.ClientCAs = authorities(c.ClientCAs, c.RootCAs)
 	if c.ServerName != "" { // crypto/tls asks only servers for it
+		verify := server.VerifyConnection
 		server.VerifyConnection = func(s tls.ConnectionState) error {
-			if err := verifyName(s.PeerCertificates, c.ServerName); err != nil || c.VerifyConnection == nil {
+			if err := verifyName(s.PeerCertificates, c.ServerName); err != nil || verify == nil {
 				return err
 			}
-			return c.VerifyConnection(s)
+			return verify(s)
 		}
 	}
 	if c.GetCertificate != nil && len(c.Certificates) > 0 {

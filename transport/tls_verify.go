@@ -23,7 +23,7 @@ func verifyUnnamed(client *tls.Config) {
 	client.InsecureSkipVerify, client.VerifyPeerCertificate = true, nil
 	client.VerifyConnection = func(s tls.ConnectionState) (err error) {
 		if s.VerifiedChains, err = verifyChain(client, s.PeerCertificates); err != nil {
-			return &tls.CertificateVerificationError{UnverifiedCertificates: s.PeerCertificates, Err: err}
+			return rejected(s.PeerCertificates, err)
 		}
 		if verifyPeer != nil {
 			raw := make([][]byte, len(s.PeerCertificates))
@@ -39,6 +39,27 @@ func verifyUnnamed(client *tls.Config) {
 		}
 		return nil
 	}
+}
+
+// markRejections makes the errors of the user's callbacks those of a certificate.
+// They may wrap any other, such as the timeout of a request for its status.
+func markRejections(c *tls.Config) {
+	if verify := c.VerifyPeerCertificate; verify != nil {
+		c.VerifyPeerCertificate = func(raw [][]byte, chains [][]*x509.Certificate) error {
+			return rejected(slices.Concat(chains...), verify(raw, chains))
+		}
+	}
+	if verify := c.VerifyConnection; verify != nil {
+		c.VerifyConnection = func(s tls.ConnectionState) error { return rejected(s.PeerCertificates, verify(s)) }
+	}
+}
+
+// rejected returns err, unless it is nil, as the reason to reject a certificate.
+func rejected(chain []*x509.Certificate, err error) error {
+	if err == nil {
+		return nil
+	}
+	return &tls.CertificateVerificationError{UnverifiedCertificates: chain, Err: err}
 }
 
 // verifyChain returns the chains from a server's certificate to an authority.
@@ -85,10 +106,7 @@ func verifyName(chain []*x509.Certificate, name string) error {
 	if len(chain) == 0 {
 		return errNoCertificate
 	}
-	if err := chain[0].VerifyHostname(name); err != nil {
-		return &tls.CertificateVerificationError{UnverifiedCertificates: chain, Err: err}
-	}
-	return nil
+	return rejected(chain, chain[0].VerifyHostname(name))
 }
 
 // unverified returns the error for a failed handshake. It names the certificate,
@@ -114,6 +132,9 @@ func holder(c *x509.Certificate) string {
 // isRejection reports whether one side has rejected the other, as opposed to a
 // connection that broke or was no TLS, as those of health checks are.
 func isRejection(err error) bool {
+	if errors.As(err, new(*tls.CertificateVerificationError)) {
+		return true
+	}
 	if e, ok := errors.AsType[*net.OpError](err); ok {
 		// An alert of the peer. In TLS 1.3, a client reads the one about
 		// its certificate after its own part of the handshake.

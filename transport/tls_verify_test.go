@@ -2,6 +2,7 @@ package transport
 
 import (
 	"bytes"
+	"context"
 	"crypto/rsa"
 	"crypto/tls"
 	"crypto/x509"
@@ -10,13 +11,14 @@ import (
 	"io"
 	"math/big"
 	"net"
+	"strings"
 	"testing"
 	"time"
 )
 
 // A revocation check loops over the chains, so it accepts all if it gets none.
 func TestRevokedPeerIsRejected(t *testing.T) {
-	ca, revoked := newAuthority(t), errors.New("revoked")
+	ca, revoked := newAuthority(t), fmt.Errorf("revoked, or unknown: %w", context.DeadlineExceeded)
 	check := func(chains [][]*x509.Certificate) error {
 		for _, chain := range chains {
 			if chain[0].DNSNames[0] == "bad" && chain[1].Equal(ca.cert) {
@@ -47,7 +49,7 @@ func TestRevokedPeerIsRejected(t *testing.T) {
 				a, good, bad := listenTLS(t, c), listenTLS(t, ca.config("good", shared)), listenTLS(t, ca.config("bad", shared))
 				openStream(t, a, good)
 				openStream(t, good, a)
-				if _, err := a.DialStream(t.Context(), bad.Addr()); !errors.Is(err, revoked) {
+				if _, err := a.DialStream(t.Context(), bad.Addr()); !errors.Is(err, revoked) || !isRejection(err) || !strings.Contains(err.Error(), `"bad"`) {
 					t.Errorf("outgoing: %v", err)
 				}
 				_ = bad.WritePacket([]byte("x"), a.Addr())

@@ -33,11 +33,12 @@ func (k *Keyring) Save(path string) error {
 
 func saveKeys(path string, keys []Key) error {
 	old, err := textfile.Read(path, maxKeyFileBytes, func(info fs.FileInfo) error { return checkRegular(path, info) })
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+	large := errors.Is(err, textfile.ErrTooLarge)
+	if err != nil && !large && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
 	layout, err := readLayout(old)
-	if err != nil {
+	if err != nil || large {
 		if _, err := atomicfile.SetAside(path); err != nil {
 			return err
 		}

@@ -17,13 +17,14 @@ func TestFile(t *testing.T) {
 		t.Errorf("no file: %v", err)
 	}
 	for text, want := range map[string][]string{
-		"":                          nil,
-		"\ufeffa # one\r'b'\r":      {"a", "b"},
-		"\xff\xfea\x00\r\x00\n\x00": {"a"},
-		`["a", "[::1]:2"]`:          {"a", "[::1]:2"},
-		"a":                         {"a"},
-		"# ours\n\n a:1 # old\r\nb": {"a:1", "b"},
-		"[::1]:7946\n#c\n":          {"[::1]:7946"},
+		"":                           nil,
+		"\ufeffa # one\r'b'\r":       {"a", "b"},
+		"\xff\xfea\x00\r\x00\n\x00":  {"a"},
+		`["a", "[::1]:2"]`:           {"a", "[::1]:2"},
+		"[127.0.0.1]:1\n/run/a.1\n7": {"[127.0.0.1]:1", "/run/a.1", "7"},
+		"a":                          {"a"},
+		"# ours\n\n a:1 # old\r\nb":  {"a:1", "b"},
+		"[::1]:7946\n#c\n":           {"[::1]:7946"},
 	} {
 		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
 			t.Fatal(err)
@@ -45,7 +46,7 @@ func TestFile(t *testing.T) {
 
 func TestInvalidLineLeavesTheOthers(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "seeds")
-	for _, line := range []string{"b, c", "b 7946", `"b`, "caf\xe9"} {
+	for _, line := range []string{"b, c", "b 7946", "b:79x6", "127.0.0.256", `"b`, "caf\xe9"} {
 		if err := os.WriteFile(path, []byte("a\n"+line+"\nz"), 0o600); err != nil {
 			t.Fatal(err)
 		}

@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"errors"
+	"flag"
 	"fmt"
 	"log/slog"
 	"net"
@@ -69,6 +70,11 @@ func runAgent(ctx context.Context, c *call, o *options) error {
 		return err
 	}
 	details := status.Options{Version: version(), KeyFile: o.keyFile}
+	c.flags.Visit(func(f *flag.Flag) {
+		if f.Name == "key-file" && o.keyFile == "" {
+			a.log.Warn("-key-file is empty: nothing is encrypted", "remedy", "look for an unset variable, or leave the flag out")
+		}
+	})
 	if o.keyFile != "" {
 		if a.keys, err = security.LoadKeyring(o.keyFile); err != nil {
 			return err

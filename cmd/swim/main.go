@@ -26,6 +26,8 @@ import (
 	"strings"
 	"text/tabwriter"
 	"time"
+
+	"github.com/swim-go/swim/internal/secret"
 )
 
 // command is one command. prepare adds its flags and returns the function that
@@ -106,7 +108,7 @@ func run(ctx context.Context, args []string, out, problems io.Writer) int {
 // wrongUse reports a command line that cannot be parsed.
 func wrongUse(args []string, text string, out, problems io.Writer) int {
 	c := &call{out: out, json: slices.Contains(args, "-json") || slices.Contains(args, "--json")}
-	return c.report(usageError{text}, problems)
+	return c.report(usageError{secret.Hide(text)}, problems)
 }
 
 func runCommand(ctx context.Context, command *command, args []string, out, problems io.Writer) int {

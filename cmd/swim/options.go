@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/swim-go/swim"
+	"github.com/swim-go/swim/internal/secret"
 	"github.com/swim-go/swim/seeds"
 	"github.com/swim-go/swim/tags"
 )
@@ -120,7 +121,7 @@ func (o *options) config(log *slog.Logger) (swim.Config, error) {
 		return cfg, usageError{fmt.Sprintf("-log %s is not one of text, json", o.log)}
 	}
 	if _, err := exec.LookPath(o.onEvent); o.onEvent != "" && err != nil {
-		return cfg, usageError{fmt.Sprintf("-on-event: %v; name a program, without arguments", err)}
+		return cfg, usageError{fmt.Sprintf("-on-event: %v; name a program, without arguments", strings.ReplaceAll(err.Error(), o.onEvent, secret.HidePath(o.onEvent)))}
 	}
 	for seed := range strings.SplitSeq(o.seeds, ",") {
 		kind, place, ok := strings.Cut(strings.TrimSpace(seed), ":")

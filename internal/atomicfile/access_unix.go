@@ -18,7 +18,9 @@ func keepAccess(file *os.File, path string, old fs.FileInfo) error {
 		mode = 0o600
 	}
 	shared, owner := mode&0o070 != 0, old.Sys().(*syscall.Stat_t)
-	if err := file.Chown(-1, int(owner.Gid)); err != nil && shared {
+	if err := file.Chown(-1, int(owner.Gid)); err != nil && owner.Gid == 0 {
+		mode, shared = mode&0o700, false // as "chown user" leaves it; root needs no group
+	} else if err != nil && shared {
 		return fmt.Errorf("the group %d would lose its access to %s: %w; add this user to it, or use chmod 600", owner.Gid, path, err)
 	}
 	if shared {

@@ -43,6 +43,7 @@ func TestSnapshotDestroysNoFile(t *testing.T) {
 		"another name":     {knowing("", "z", 1), "a", "another node", "a b"},
 		"cut":              {own[:60], "a.saved-1", "a.saved-1", "a"},
 		"cut in its head":  {own[:7], "a.saved-1", "a.saved-1", "a"},
+		"zeros":            {"\x00\x00\x00\x00", "a.saved-1", "a.saved-1", "a"},
 		"no last byte":     {own[:len(own)-1], "a.saved-1", "a.saved-1", "a b"},
 		"saved on Windows": {"\ufeff" + strings.ReplaceAll(own, "\n", "\r\n"), "a.saved-1", "a.saved-1", "a b"},
 		"wrong clock":      {knowing("", "a", 1<<63), "a.saved-1", "wrong by years", "a b"},
@@ -131,6 +132,19 @@ func TestNewNameAtEachStart(t *testing.T) {
 	})
 }
 
+func TestNewNameBeginsWithTheLaterSnapshot(t *testing.T) {
+	keeping(t, func(k *kept) {
+		stale, _ := (&past{Name: "typo", Epoch: 1}).encode()
+		k.put("a.00000000", string(stale))
+		k.put("a", knowing("", "before", 2))
+		k.start("b")
+		a := k.start("a")
+		if pass(time.Minute); live(a) != "a b" {
+			k.Errorf("it sees %s", live(a))
+		}
+	})
+}
+
 // dropping is a transport behind a firewall that drops its streams.
 type dropping struct{ StreamTransport }
 
@@ -145,7 +159,10 @@ func TestRememberedAddressWithAnotherMember(t *testing.T) {
 		"streams":         func(*Config) {},
 		"packets only":    func(c *Config) { c.Transport, c.CompressPackets = struct{ Transport }{c.Transport}, true },
 		"streams dropped": func(c *Config) { c.Transport = dropping{c.Transport.(StreamTransport)} },
-		"admission":       func(c *Config) { c.Machine.Admit = func(Member) error { return nil } },
+		"admission, streams dropped": func(c *Config) {
+			c.Transport, c.Machine.Admit = dropping{c.Transport.(StreamTransport)}, func(Member) error { return nil }
+		},
+		"admission": func(c *Config) { c.Machine.Admit = func(Member) error { return nil } },
 	} {
 		for _, c := range []struct {
 			name, seed   string

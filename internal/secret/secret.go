@@ -51,5 +51,5 @@ func isKey(word string) bool {
 		}
 	}
 	hex := strings.Trim(word, "0123456789abcdefABCDEF") == ""
-	return strings.HasSuffix(word, "=") && upper > 0 || hex && len(word) >= 64 || len(word) >= 40 && min(upper, lower) >= len(word)/8
+	return strings.HasSuffix(word, "=") && upper > 0 || len(word) >= 32 && (hex || min(upper, lower) >= len(word)/8)
 }

@@ -15,6 +15,7 @@ func TestKeysAreHidden(t *testing.T) {
 		for _, text := range []string{
 			base64.StdEncoding.EncodeToString(key), base64.RawURLEncoding.EncodeToString(key),
 			base64.StdEncoding.EncodeToString(key[:16]), hex.EncodeToString(key),
+			base64.StdEncoding.EncodeToString(key[:24]), hex.EncodeToString(key[:16]),
 		} {
 			if Hide(`"`+text+`"`) != `"`+Hidden+`"` || HidePath(text) != Hidden || HidePath("./"+text) != "./"+Hidden {
 				t.Errorf("%s is shown", text)

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"errors"
+	"net"
 	"strings"
 	"unicode"
 )
@@ -70,7 +71,7 @@ func trim(text string) string {
 	return strings.TrimFunc(text, func(r rune) bool { return unicode.IsSpace(r) || unicode.Is(unicode.Cf, r) })
 }
 
-// IsJSON reports whether a list is meant to be JSON. An IPv6 address begins with
+// IsJSON reports whether a list is meant to be JSON. An address may begin with
 // a bracket too.
 func (f File) IsJSON() bool {
 	for line := range strings.Lines(f.Text) {
@@ -78,9 +79,9 @@ func (f File) IsJSON() bool {
 		if value = trim(value); value == "" {
 			continue
 		}
-		host, _, _ := strings.Cut(value[1:], "]")
-		ipv6 := strings.Count(host, ":") >= 2 && !strings.ContainsAny(host, quotes+",")
-		return value[0] == '{' && !strings.HasPrefix(value, "{{") || value[0] == '[' && !ipv6
+		host, port, _ := strings.Cut(value[1:], "]")
+		address := (strings.HasPrefix(port, ":") || strings.Count(host, ":") >= 2 || net.ParseIP(host) != nil) && !strings.ContainsAny(host, quotes+",")
+		return value[0] == '{' && !strings.HasPrefix(value, "{{") || value[0] == '[' && !address
 	}
 	return false
 }

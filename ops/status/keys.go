@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"os"
 	"slices"
 	"sync"
 	"time"
@@ -79,6 +80,9 @@ func (s *Status) answerKey(_ context.Context, _ swim.Member, payload []byte) ([]
 	if err := json.Unmarshal(plain, &request); err != nil {
 		return nil, errors.New("invalid question") // the error could show a part of the secret
 	}
+	if err := s.checkKeyFile(request); err != nil {
+		return nil, err
+	}
 	if err := s.takeStep(request); err != nil {
 		return nil, err
 	}
@@ -88,6 +92,25 @@ func (s *Status) answerKey(_ context.Context, _ swim.Member, payload []byte) ([]
 		}
 	}
 	return nil, nil
+}
+
+// checkKeyFile returns an error if a step would overwrite a change of the key file
+// that is not loaded yet, such as the new key after a leak.
+func (s *Status) checkKeyFile(r keyRequest) error {
+	if info, err := os.Stat(s.options.KeyFile); err != nil || info.Size() == 0 {
+		return nil // nothing can be lost
+	}
+	stored, err := security.LoadKeyring(s.options.KeyFile)
+	if err != nil {
+		return err
+	}
+	added, _ := security.ParseKey(r.Secret) // a member that shares the file may have saved it
+	for _, id := range stored.Keys() {
+		if id != added.ID() && !slices.Contains(s.options.Keys.Keys(), id) {
+			return fmt.Errorf("its key file has the key %s, which is not loaded; run swim keys reload there, or remove it", id)
+		}
+	}
+	return nil
 }
 
 // takeStep changes the keys. A step that was taken before is taken again

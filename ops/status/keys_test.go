@@ -81,6 +81,32 @@ func TestRotation(t *testing.T) {
 	})
 }
 
+// After a leak, the file has the new key before the member loads it.
+func TestRotationKeepsAKeyThatIsNotLoaded(t *testing.T) {
+	bubble(t, 3, sealed(t), func(t *testing.T, c *cluster) {
+		staged, path := security.GenerateKey(), c.statuses[1].options.KeyFile
+		if err := security.NewKeyring(staged).Save(path); err != nil {
+			t.Fatal(err)
+		}
+		if steps, problem := c.rotate(0, `{"do":"rotate"}`); len(steps) > 0 || !strings.Contains(problem, staged.ID()) {
+			t.Errorf("%v, %s", steps, problem)
+		}
+		if saved, err := security.LoadKeyring(path); err != nil || !slices.Equal(saved.Keys(), []string{staged.ID()}) {
+			t.Errorf("%v, %v", saved, err)
+		}
+	})
+}
+
+func TestRotationWithASharedFile(t *testing.T) {
+	own := sealed(t)
+	bubble(t, 3, func(int) Options { return own(0) }, func(t *testing.T, c *cluster) {
+		if steps, problem := c.rotate(0, `{"do":"rotate"}`); strings.Join(steps, " ") != allSteps || problem != "" {
+			t.Errorf("%v, %s", steps, problem)
+		}
+		c.wantKeys(0, 1, 2)
+	})
+}
+
 // A member that is not there would be locked out: it is named, and nothing
 // changes.
 func TestRotationNeedsAllMembers(t *testing.T) {

@@ -5,13 +5,19 @@ import (
 	"net/netip"
 	"os"
 	"os/exec"
+	"strings"
 	"testing"
 
 	"github.com/swim-go/swim/internal/effort"
 )
 
-// A host has eth0 and a bridge for containers. Each case runs this test again in
-// a network namespace, with interfaces that lead nowhere.
+// A host has eth0 and a bridge for containers.
+const (
+	host = `for i in eth0 docker0; do ip link add $i type veth peer name p$i; ip link set $i up; ip link set p$i up; done
+		ip link set lo up; ip addr add 172.17.0.1/16 dev docker0; `
+	four = "ip addr add 192.168.1.50/24 dev eth0; "
+)
+
 func TestKernelChoosesTheAddress(t *testing.T) {
 	if want := os.Getenv("SWIM_WANT_ADDRESS"); want != "" {
 		if got := Reachable(netip.MustParseAddrPort("[::]:1")).Addr().String(); got != want {
@@ -21,9 +27,6 @@ func TestKernelChoosesTheAddress(t *testing.T) {
 	}
 	effort.Long(t)
 	const (
-		host = `for i in eth0 docker0; do ip link add $i type veth peer name p$i; ip link set $i up; ip link set p$i up; done
-			ip link set lo up; ip addr add 172.17.0.1/16 dev docker0; `
-		four = "ip addr add 192.168.1.50/24 dev eth0; "
 		// With a third address, the name of the bridge cannot decide.
 		more = four + "ip addr add 10.0.0.1/24 dev peth0; "
 		via  = "ip route add default via 192.168.1.1; "
@@ -43,15 +46,42 @@ func TestKernelChoosesTheAddress(t *testing.T) {
 		{"temporary address", "cd /proc/sys/net/ipv6/conf/eth0; echo 2 >use_tempaddr; echo 0 >accept_dad; cd -; " + six, "fd73::50"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			script := host + c.setup + `echo prepared; PATH= exec "$0" -test.run=TestKernelChoosesTheAddress`
-			cmd := exec.Command("unshare", "-rn", "sh", "-ec", script, os.Args[0])
-			cmd.Env = append(os.Environ(), "SWIM_WANT_ADDRESS="+c.want)
-			switch out, err := cmd.CombinedOutput(); {
-			case !bytes.Contains(out, []byte("prepared\n")):
-				t.Skipf("it needs unshare, ip and user namespaces: %v: %s", err, out)
-			case err != nil:
-				t.Errorf("%v: %s", err, out)
-			}
+			inNamespace(t, host+c.setup+"PATH=", "SWIM_WANT_ADDRESS="+c.want)
 		})
+	}
+}
+
+func TestOwnWithoutADefaultRoute(t *testing.T) {
+	if want := os.Getenv("SWIM_WANT_ADDRESS"); want != "" {
+		o := NewOwn(netip.MustParseAddrPort("[::]:1"))
+		if out, err := exec.Command("sh", "-ec", os.Getenv("SWIM_CHANGE")).CombinedOutput(); err != nil {
+			t.Fatalf("%v: %s", err, out)
+		}
+		if o.checked = o.checked.Add(-checkInterval); o.String() != want {
+			t.Errorf("announces %s, want %s", o, want)
+		}
+		return
+	}
+	effort.Long(t)
+	for _, c := range []struct{ name, change, want string }{
+		{"another lease", "ip addr del 192.168.1.50/24 dev eth0; ip addr add 192.168.1.51/24 dev eth0", "192.168.1.51:1"},
+		{"an uplink comes", "ip addr add 10.0.0.2/24 dev peth0; ip route add default via 10.0.0.1", "192.168.1.50:1"},
+	} {
+		t.Run(c.name, func(t *testing.T) { inNamespace(t, host+four, "SWIM_CHANGE="+c.change, "SWIM_WANT_ADDRESS="+c.want) })
+	}
+}
+
+// inNamespace runs the parent of t again in a new network namespace, after the
+// commands of setup. Its interfaces lead nowhere.
+func inNamespace(t *testing.T, setup string, env ...string) {
+	t.Helper()
+	parent, _, _ := strings.Cut(t.Name(), "/")
+	cmd := exec.Command("unshare", "-rn", "sh", "-ec", setup+"\n"+`echo prepared; exec "$0" -test.run="$1"`, os.Args[0], parent)
+	cmd.Env = append(os.Environ(), env...)
+	switch out, err := cmd.CombinedOutput(); {
+	case !bytes.Contains(out, []byte("prepared\n")):
+		t.Skipf("it needs unshare, ip and user namespaces: %v: %s", err, out)
+	case err != nil:
+		t.Errorf("%v: %s", err, out)
 	}
 }

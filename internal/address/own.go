@@ -28,7 +28,9 @@ func NewOwn(bound netip.AddrPort) *Own {
 	addr := Reachable(bound)
 	o := &Own{bound: bound, ip: addr.Addr(), text: addr.String(), checked: time.Now()}
 	if bound.Addr().IsUnspecified() {
-		o.update(hostAddrs(), defaultSources)
+		all := hostAddrs()
+		o.nic = owner(all, o.ip)
+		o.update(all, defaultSources)
 	}
 	return o
 }

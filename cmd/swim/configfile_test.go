@@ -52,7 +52,7 @@ func TestConfigAsPeopleSaveIt(t *testing.T) {
 
 func TestMisplacedKeyIsNotPrinted(t *testing.T) {
 	key := security.GenerateKey().Secret()
-	for _, place := range []string{"-key-file", "-config", "-seeds", "-on-event", "-min-members"} {
+	for _, place := range []string{"-key-file", "-config", "-seeds", "-on-event", "-min-members", "-preset", "-log", "-bind", "-http"} {
 		out := new(output)
 		status := run(t.Context(), []string{"agent", "-bind", "127.0.0.1:0", "-socket", filepath.Join(t.TempDir(), "s"), place, key}, out, out)
 		if status == 0 || strings.Contains(out.String(), key[10:30]) || !strings.Contains(out.String(), "looks like a key") {

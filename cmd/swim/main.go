@@ -168,9 +168,9 @@ func (c *call) report(err error, problems io.Writer) int {
 	case errors.Is(err, errNo):
 		return exitNo
 	case c.json:
-		_ = json.NewEncoder(c.out).Encode(map[string]string{"error": err.Error()})
+		_ = json.NewEncoder(c.out).Encode(map[string]string{"error": secret.HideKeys(err.Error())})
 	default:
-		_, _ = fmt.Fprintln(problems, strings.Map(visible, err.Error()))
+		_, _ = fmt.Fprintln(problems, strings.Map(visible, secret.HideKeys(err.Error())))
 	}
 	switch {
 	case errors.As(err, new(usageError)):

@@ -21,6 +21,17 @@ func TestKeysAreHidden(t *testing.T) {
 				t.Errorf("%s is shown", text)
 			}
 		}
+		for _, text := range []string{base64.StdEncoding.EncodeToString(key), base64.RawURLEncoding.EncodeToString(key), hex.EncodeToString(key)} {
+			if HideKeys("-bind "+text+": no port") != "-bind "+Hidden+": no port" {
+				t.Errorf("%s is shown", text)
+			}
+		}
+	}
+}
+
+func TestHostNameInMixedCaseIsNoKey(t *testing.T) {
+	if IsKey("ProdEastUS2-OrderService-GossipSeed-Primary-01") {
+		t.Error("a seed with this name would be refused")
 	}
 }
 

@@ -240,10 +240,14 @@ func (s *seeker) remembered(ctx context.Context, given []seed) []seed {
 
 // resolve returns the addresses of seeds, in random order. If there are too
 // many, a random selection is looked up, so that each of them has its turn.
-func (s *seeker) resolve(ctx context.Context, texts []string) ([]seed, []error) {
+func (s *seeker) resolve(ctx context.Context, texts []string) (found []seed, problems []error) {
+	ctx, cancel := context.WithTimeout(ctx, seedTimeout/2) // a silent name must leave time for the others
+	defer cancel()
 	texts = slices.Clone(texts)
 	rand.Shuffle(len(texts), func(i, j int) { texts[i], texts[j] = texts[j], texts[i] })
-	found, problems := s.node.resolve(ctx, texts[:min(len(texts), maxSeedAddrs)])
+	for seeds, failed := range s.node.resolve(ctx, texts[:min(len(texts), maxSeedAddrs)]) {
+		found, problems = append(found, seeds...), append(problems, failed...)
+	}
 	rand.Shuffle(len(found), func(i, j int) { found[i], found[j] = found[j], found[i] })
 	return found, problems
 }

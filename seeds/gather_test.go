@@ -1,4 +1,4 @@
-package address
+package seeds
 
 import (
 	"context"
@@ -22,7 +22,7 @@ func TestGatherLeavesTime(t *testing.T) {
 			ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
 			defer cancel()
 			began := time.Now()
-			addrs, _ := Gather(ctx, len(c.delays), func(ctx context.Context, i int) ([]string, error) {
+			addrs, _ := gather(ctx, len(c.delays), func(ctx context.Context, i int) ([]string, error) {
 				select {
 				case <-time.After(time.Duration(c.delays[i]) * time.Second):
 					return []string{"a"}, nil

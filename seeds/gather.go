@@ -1,4 +1,4 @@
-package address
+package seeds
 
 import (
 	"context"
@@ -6,11 +6,11 @@ import (
 	"time"
 )
 
-// Gather makes count look-ups at the same time and returns the results of each.
+// gather makes count look-ups at the same time and returns the results of each.
 // Once one has found an address, the others get no more than half the time that
 // ctx had left: a silent name must leave time to use the addresses of the rest.
 // lookUp has to return when its context ends.
-func Gather(ctx context.Context, count int, lookUp func(ctx context.Context, i int) ([]string, error)) ([][]string, []error) {
+func gather(ctx context.Context, count int, lookUp func(ctx context.Context, i int) ([]string, error)) ([][]string, []error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	found := make(chan struct{}, count)

@@ -121,6 +121,28 @@ func TestSocket(t *testing.T) {
 }
 
 // systemd learns that the agent is ready and works.
+func TestSocketLeavesOtherFiles(t *testing.T) {
+	t.Chdir(t.TempDir())
+	other, err := net.ListenPacket("unixgram", "log")
+	if err != nil {
+		t.Skip(err)
+	}
+	defer other.Close()
+	if _, err := listenSocket("log"); err == nil {
+		t.Error("replaces the socket of another program")
+	}
+	own, err := listenSocket("s")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := os.Rename("log", "s"); err != nil {
+		t.Fatal(err)
+	}
+	if _ = own.Close(); !fileExists("s") {
+		t.Error("removes a file that has replaced its socket")
+	}
+}
+
 func TestManager(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "n")
 	l, err := net.ListenUnixgram("unixgram", &net.UnixAddr{Name: path, Net: "unixgram"})

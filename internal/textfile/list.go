@@ -32,8 +32,11 @@ func (f File) List() (items []Item, err error) {
 	if f.IsJSON() {
 		return f.jsonList()
 	}
-	number := 0
-	for line := range strings.Lines(unicodeLineEnds.Replace(f.Text)) {
+	text, number := f.Text, 0
+	if !strings.Contains(strings.TrimSpace(text), "\n") {
+		text = unicodeLineEnds.Replace(text)
+	}
+	for line := range strings.Lines(text) {
 		number++
 		item, problem := f.item(number, strings.TrimSuffix(line, "\n"))
 		if err = cmp.Or(err, problem); problem == nil {
@@ -43,7 +46,8 @@ func (f File) List() (items []Item, err error) {
 	return items, err
 }
 
-// unicodeLineEnds are not replaced by Decode, because strings of JSON may have them.
+// unicodeLineEnds count only in a list without others. Elsewhere they may be part
+// of a comment, or of a string of JSON.
 var unicodeLineEnds = strings.NewReplacer("\u0085", "\n", "\u2028", "\n", "\u2029", "\n")
 
 // quotes also has those that word processors put in.

@@ -44,6 +44,7 @@ func TestLists(t *testing.T) {
 		"\"[::1]:1\",\n'zürich';\n",
 		" “[::1]:1”\n\ufeffzürich\u200b\n",
 		"[::1]:1 # one\u2028zürich",
+		"# pasted\u2028from a\u0085page\n[::1]:1\nzürich",
 		`["[::1]:1","z\u00fcrich"]`,
 		"\n[\n  \"[::1]:1\",\n  \"zürich\"\n]\n",
 	} {

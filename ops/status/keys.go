@@ -51,6 +51,8 @@ type rotation struct {
 	mu     sync.Mutex
 	sealer *security.KeyedSealer // of keyRequests
 	key    security.Key          // the new one, or the zero Key
+	// unsaved has the IDs of removed keys that the key file may still have.
+	unsaved []string
 }
 
 // pending returns the key of a rotation that has not ended here, or the zero
@@ -91,6 +93,7 @@ func (s *Status) answerKey(_ context.Context, _ swim.Member, payload []byte) ([]
 			return nil, fmt.Errorf("the new keys would be lost at the next restart: %w", err)
 		}
 	}
+	s.rotation.unsaved = nil
 	return nil, nil
 }
 
@@ -105,8 +108,9 @@ func (s *Status) checkKeyFile(r keyRequest) error {
 		return err
 	}
 	added, _ := security.ParseKey(r.Secret) // a member that shares the file may have saved it
+	known := slices.Concat(s.options.Keys.Keys(), s.rotation.unsaved, []string{added.ID()})
 	for _, id := range stored.Keys() {
-		if id != added.ID() && !slices.Contains(s.options.Keys.Keys(), id) {
+		if !slices.Contains(known, id) {
 			return fmt.Errorf("its key file has the key %s, which is not loaded; run swim keys reload there, or remove it", id)
 		}
 	}
@@ -141,6 +145,7 @@ func (s *Status) takeStep(r keyRequest) error {
 			if err := keys.Remove(id); err != nil {
 				return err
 			}
+			s.rotation.unsaved = append(s.rotation.unsaved, id)
 		}
 		s.rotation.key = security.Key{}
 		return nil

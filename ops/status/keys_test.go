@@ -97,6 +97,22 @@ func TestRotationKeepsAKeyThatIsNotLoaded(t *testing.T) {
 	})
 }
 
+// The last step has removed the old key at a member, but could not save that.
+func TestRotationIsRepeatedAfterAFailedSave(t *testing.T) {
+	bubble(t, 3, sealed(t), func(t *testing.T, c *cluster) {
+		s := c.statuses[1]
+		keys := s.options.Keys
+		err := errors.Join(keys.Add(security.GenerateKey()), keys.Save(s.options.KeyFile), s.takeStep(keyRequest{Step: removeKeys, ID: keys.Keys()[0]}))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if steps, problem := c.rotate(0, `{"do":"rotate"}`); problem != "" {
+			t.Errorf("%v, %s", steps, problem)
+		}
+		c.wantKeys(0, 1, 2)
+	})
+}
+
 func TestRotationWithASharedFile(t *testing.T) {
 	own := sealed(t)
 	bubble(t, 3, func(int) Options { return own(0) }, func(t *testing.T, c *cluster) {

@@ -2,6 +2,7 @@ package address
 
 import (
 	"cmp"
+	"net"
 	"net/netip"
 	"runtime"
 	"slices"
@@ -47,7 +48,7 @@ var (
 func choose(all []hostAddr, sources []netip.Addr, want4, want6 bool) netip.Addr {
 	usable := slices.DeleteFunc(slices.Clone(all), func(a hostAddr) bool {
 		ip := a.Addr()
-		return !a.up || !ip.IsGlobalUnicast() || translated.Contains(ip) || ip.Is4() && !want4 || ip.Is6() && !want6
+		return a.flags&net.FlagUp == 0 || !ip.IsGlobalUnicast() || translated.Contains(ip) || ip.Is4() && !want4 || ip.Is6() && !want6
 	})
 	if len(usable) == 0 {
 		if want4 {
@@ -61,6 +62,7 @@ func choose(all []hostAddr, sources []netip.Addr, want4, want6 bool) netip.Addr 
 		return cmp.Or(
 			first(isDefault(all, sources, a.nic), isDefault(all, sources, b.nic)),
 			first(!isBridge(a.nic), !isBridge(b.nic)),
+			first(a.flags&net.FlagRunning != 0, b.flags&net.FlagRunning != 0), // it has a carrier
 			first(x.Is4(), y.Is4()),
 			first(slices.Contains(sources, x), slices.Contains(sources, y)),
 			first(private(x), private(y)),

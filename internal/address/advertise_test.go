@@ -12,7 +12,7 @@ func nic(t *testing.T, name string, flags net.Flags, addrs ...string) []hostAddr
 	t.Helper()
 	var all []hostAddr
 	for _, a := range addrs {
-		all = append(all, hostAddr{netip.MustParsePrefix(a), name, flags&net.FlagUp != 0})
+		all = append(all, hostAddr{netip.MustParsePrefix(a), name, flags})
 	}
 	return all
 }
@@ -53,6 +53,8 @@ func TestChooseAdvertised(t *testing.T) {
 		{"another beats documentation", [][]hostAddr{nic(t, "eth0", up, "192.0.2.2/24", "192.168.1.5/24")}, "", "192.168.1.5", "192.168.1.5", "::1"},
 		{"address on loopback interface", [][]hostAddr{nic(t, "lo", up|net.FlagLoopback, "127.0.0.1/8", "10.9.9.9/32")}, "", "10.9.9.9", "10.9.9.9", "::1"},
 		{"interface that is down", [][]hostAddr{lo, nic(t, "eth0", 0, "10.1.2.3/24")}, "eth0", "127.0.0.1", "127.0.0.1", "::1"},
+		{"interface without a carrier", [][]hostAddr{private, nic(t, "eth1", up|net.FlagRunning, "192.168.1.5/24")}, "", "192.168.1.5", "192.168.1.5", "fd00::3"},
+		{"overlay, no default route known", [][]hostAddr{nic(t, "flannel.1", up, "10.0.0.1/32"), private}, "", "10.1.2.3", "10.1.2.3", "fd00::3"},
 		{"lowest of equals", [][]hostAddr{nic(t, "eth0", up, "10.1.2.9/24", "10.1.2.3/24", "10.1.2.5/24")}, "", "10.1.2.3", "10.1.2.3", "::1"},
 	} {
 		t.Run(c.name, func(t *testing.T) {

@@ -10,8 +10,8 @@ import (
 // hostAddr is an address of this host.
 type hostAddr struct {
 	netip.Prefix
-	nic string // the name of its interface
-	up  bool
+	nic   string // the name of its interface
+	flags net.Flags
 }
 
 // hostAddrs returns the addresses of all interfaces that can be read.
@@ -21,7 +21,7 @@ func hostAddrs() (all []hostAddr) {
 		addrs, _ := i.Addrs()
 		for _, a := range addrs {
 			if p, err := netip.ParsePrefix(a.String()); err == nil {
-				all = append(all, hostAddr{p, i.Name, i.Flags&net.FlagUp != 0})
+				all = append(all, hostAddr{p, i.Name, i.Flags})
 			}
 		}
 	}
@@ -38,12 +38,14 @@ func owner(all []hostAddr, ip netip.Addr) string {
 	return ""
 }
 
-// isBridge reports whether an interface has the usual name of a bridge for
-// containers or virtual machines. Without a default route, nothing else tells
-// it from the interface to other hosts.
+// isBridge reports whether an interface has the usual name of a bridge or
+// overlay for containers or virtual machines. Without a default route, nothing
+// else tells it from the interface to other hosts.
 func isBridge(nic string) bool {
-	return slices.ContainsFunc([]string{"docker", "br-", "cni", "podman", "virbr", "lxcbr", "lxdbr"},
-		func(prefix string) bool { return strings.HasPrefix(nic, prefix) })
+	return slices.ContainsFunc([]string{
+		"docker", "br-", "podman", "virbr", "lxcbr", "lxdbr", "incusbr", "vboxnet", "vmnet",
+		"cni", "cbr", "kube-", "flannel", "cilium", "vxlan.calico", "tunl", "weave", "nodelocaldns",
+	}, func(prefix string) bool { return strings.HasPrefix(nic, prefix) })
 }
 
 // nowhere has addresses of each family that are reserved for documentation, so

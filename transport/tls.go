@@ -125,13 +125,24 @@ func (k *credentials) shake(ctx context.Context, raw *net.TCPConn, conn *tls.Con
 	if len(chain) == 0 {
 		return nil, unverified(errNoCertificate)
 	}
-	leaf := chain[0]
-	identity, err := k.identify(leaf)
+	identity, err := k.identify(chain[0])
 	if err != nil {
 		return nil, unverified(rejected(chain, err))
 	}
-	expires := time.Now().Add(k.lifetime(leaf.NotAfter))
+	expires := time.Now().Add(k.lifetime(firstExpiry(chain)))
 	return &carrier{Conn: conn, raw: raw, identity: identity, expires: expires}, nil
+}
+
+// firstExpiry returns the time at which the first certificate of an accepted peer
+// expires. An intermediate one that has expired already was not needed.
+func firstExpiry(chain []*x509.Certificate) time.Time {
+	first, now := chain[0].NotAfter, time.Now()
+	for _, c := range chain[1:] {
+		if c.NotAfter.After(now) && c.NotAfter.Before(first) {
+			first = c.NotAfter
+		}
+	}
+	return first
 }
 
 // lifetime returns the maximum duration of a connection to a peer whose

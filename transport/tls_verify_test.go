@@ -114,3 +114,11 @@ func TestShortKeysInFIPSMode(t *testing.T) {
 		t.Error("P-256 is approved, and RSA with 1,024 bits is not")
 	}
 }
+
+func TestIntermediateEndsAConnection(t *testing.T) {
+	now := time.Now()
+	chain := []*x509.Certificate{{NotAfter: now.Add(time.Hour)}, {NotAfter: now.Add(-time.Hour)}, {NotAfter: now.Add(10 * time.Minute)}}
+	if got := firstExpiry(chain); !got.Equal(chain[2].NotAfter) {
+		t.Errorf("it ends after %v", got.Sub(now))
+	}
+}

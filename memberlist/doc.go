@@ -22,6 +22,8 @@
 //   - The name of a failed member is free at once for another address.
 //   - The Node that NotifyLeave gets has the State StateDead or StateLeft.
 //     Memberlist leaves it StateAlive.
+//   - Changes of the Config after Create are not followed, not even those that
+//     turn encryption on. The methods of its Keyring do take effect.
 //   - Some fields of Config have no effect. Their comments say so, and [Create]
 //     logs a line for each that is set.
 package memberlist

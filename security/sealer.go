@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"crypto/rand"
 	"encoding/binary"
+	"errors"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -93,7 +94,12 @@ func fresh(b []byte) {
 
 // Validate returns an error if the keyring has no key to seal with. swim.Start
 // calls it.
-func (s *KeyedSealer) Validate() error { return s.keys.check() }
+func (s *KeyedSealer) Validate() error {
+	if s.keys == nil {
+		return errors.New("swim: the KeyedSealer has no keyring; make it with NewSealer")
+	}
+	return s.keys.check()
+}
 
 // The limits and the default of [KeyedSealer.SetMaxSkew].
 const (

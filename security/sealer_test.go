@@ -123,6 +123,9 @@ func TestSealerWithoutTheKey(t *testing.T) {
 }
 
 func TestSealerWithoutAnyKey(t *testing.T) {
+	if new(KeyedSealer).Validate() == nil {
+		t.Error("the zero KeyedSealer is valid")
+	}
 	for _, s := range sealers {
 		for _, ring := range []*Keyring{nil, new(Keyring)} {
 			sealer := s.make(ring)

@@ -191,7 +191,7 @@ func (a *agent) reload() {
 		if err := a.keys.Reload(a.options.keyFile); err != nil {
 			a.log.Error("the keys were not changed", "error", err)
 		} else {
-			a.log.Info("reloaded the keys")
+			a.log.Info("reloaded the keys", "file", a.options.keyFile)
 		}
 	}
 	set, err := a.options.reloadTags()

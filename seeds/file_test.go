@@ -46,7 +46,7 @@ func TestFile(t *testing.T) {
 
 func TestInvalidLineLeavesTheOthers(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "seeds")
-	for _, line := range []string{"b, c", "b 7946", "b:79x6", "127.0.0.256", `"b`, "caf\xe9"} {
+	for _, line := range []string{"b, c", "b 7946", "b:79x6", "127.0.0.256", `"b`, `"b c"`, "caf\xe9"} {
 		if err := os.WriteFile(path, []byte("a\n"+line+"\nz"), 0o600); err != nil {
 			t.Fatal(err)
 		}

@@ -46,7 +46,7 @@ func findPlace(path, cluster, name string, now uint64) (place, error) {
 	switch {
 	case p.Name != "" && p.Cluster != cluster:
 		return place{}, fmt.Errorf("swim: %s is of the cluster %q", p.path, p.Cluster)
-	case first.Cluster == cluster && first.Epoch >= p.Epoch:
+	case first.Cluster == cluster && p.Name != name && first.Epoch >= p.Epoch:
 		p.past = first.past
 	}
 	p.taken = fmt.Errorf("it is of the member %q in the cluster %q, not of %q in %q", first.Name, first.Cluster, name, cluster)

@@ -112,6 +112,20 @@ func TestSnapshotCatchesUp(t *testing.T) {
 	})
 }
 
+func TestOwnSnapshotGoesBeforeALaterOneOfAnotherName(t *testing.T) {
+	keeping(t, func(k *kept) {
+		own, _ := (&past{"", "a", 1, []pastMember{{"c", "c", 1}}}).encode()
+		k.put("a", knowing("", "z", 2))
+		k.put("a.00000000", string(own))
+		k.start("b", noSnapshot)
+		k.start("c", noSnapshot)
+		a := k.start("a")
+		if pass(time.Minute); live(a) != "a c" {
+			k.Errorf("it sees %s", live(a))
+		}
+	})
+}
+
 func TestNewNameAtEachStart(t *testing.T) {
 	keeping(t, func(k *kept) {
 		k.put("file", knowing("", "first", 1))

@@ -2,7 +2,6 @@ package node
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"iter"
 	"net"
@@ -107,12 +106,10 @@ func (n *Node) lookUpSeed(ctx context.Context, text string, places chan struct{}
 	}
 	addrs, err := address.Resolve(ctx, text, address.DefaultPort)
 	if err != nil && ctx.Err() != nil {
-		err = errNoLookup
+		err = fmt.Errorf("no response from DNS in time: %w", err)
 	}
 	return addrs, err
 }
-
-var errNoLookup = errors.New("no response from DNS in time; check the name server")
 
 // isOwn reports whether a packet to addr would come to this node.
 func (n *Node) isOwn(addr string) bool {

@@ -4,31 +4,33 @@ import (
 	"bytes"
 	"context"
 	"encoding/binary"
+	"errors"
+	"fmt"
 	"io"
 	"net"
+	"strings"
 	"testing"
 	"time"
 
 	"github.com/swim-go/swim"
+	"github.com/swim-go/swim/transport"
 )
 
-// useSlowDNS replaces the resolver by one in memory. Each name has the address
-// 10.0.0.1 after a delay.
-func useSlowDNS(t *testing.T, delay time.Duration) {
+// useSlowDNS replaces the resolver by one in memory. A name such as "800ms.test."
+// has the address 10.0.0.1 after that time.
+func useSlowDNS(t *testing.T) {
 	usual := net.DefaultResolver
 	t.Cleanup(func() { net.DefaultResolver = usual })
-	net.DefaultResolver = &net.Resolver{PreferGo: true, Dial: func(ctx context.Context, _, _ string) (net.Conn, error) {
-		if delay > 0 {
-			select {
-			case <-time.After(delay):
-			case <-ctx.Done():
-				return nil, ctx.Err()
-			}
-		}
+	net.DefaultResolver = &net.Resolver{PreferGo: true, Dial: func(context.Context, string, string) (net.Conn, error) {
 		near, far := net.Pipe()
 		go answerDNS(far)
 		return near, nil
 	}}
+	// Package net makes its channels at the first look-up, which must not
+	// be in a bubble.
+	if _, err := net.DefaultResolver.LookupHost(t.Context(), "0s.test."); err != nil {
+		t.Fatal(err)
+	}
 }
 
 func answerDNS(conn net.Conn) {
@@ -41,6 +43,8 @@ func answerDNS(conn net.Conn) {
 	}
 	const header, typeA = 12, 1
 	m = m[:header+bytes.IndexByte(m[header:], 0)+5] // up to the end of the question
+	delay, _ := time.ParseDuration(string(m[header+1:][:m[header]]))
+	time.Sleep(delay)
 	m[2], m[3], m[11] = 0x81, 0x80, 0
 	if m[len(m)-3] == typeA {
 		m[7] = 1
@@ -50,24 +54,61 @@ func answerDNS(conn net.Conn) {
 }
 
 func TestJoinContactsEachSeedWhenItIsLookedUp(t *testing.T) {
-	// Package net makes its channels at the first look-up, which must not
-	// be in a bubble.
-	useSlowDNS(t, 0)
-	if _, err := net.DefaultResolver.LookupHost(t.Context(), "seed.test."); err != nil {
-		t.Fatal(err)
-	}
+	useSlowDNS(t)
 	const delay = 800 * time.Millisecond
-	useSlowDNS(t, delay)
 	for other, within := range map[string]time.Duration{"10.0.0.1:1": delay / 2, "10.0.0.9:1": 3 * delay / 2} {
 		bubble(t, func(t *testing.T, n network) {
 			n.start("10.0.0.1:1")
 			b := n.start("10.0.0.2:1", func(c *swim.Config) { c.Name = "b" })
 			ctx, cancel := context.WithTimeout(t.Context(), within)
 			defer cancel()
-			if err := b.Join(ctx, "seed.test.:1", other); err != nil || ctx.Err() != nil {
+			if err := b.Join(ctx, "800ms.test.:1", other); err != nil || ctx.Err() != nil {
 				t.Errorf("beside %s: %v, %v", other, err, ctx.Err())
 			}
 			n.pass(time.Minute)
 		})
 	}
+}
+
+func TestJoinEndsDuringALookup(t *testing.T) {
+	useSlowDNS(t)
+	bubble(t, func(t *testing.T, n network) {
+		ctx, cancel := context.WithTimeout(t.Context(), 100*time.Millisecond)
+		defer cancel()
+		err := n.start("10.0.0.2:1").Join(ctx, "800ms.test.:1")
+		if !errors.As(err, new(*net.DNSError)) || !errors.Is(err, context.DeadlineExceeded) || !errors.Is(err, swim.ErrNotJoined) {
+			t.Error(err)
+		}
+		n.pass(time.Minute)
+	})
+}
+
+// onlyFirstPort reaches no other port than 1.
+type onlyFirstPort struct{ *transport.Memory }
+
+func (o onlyFirstPort) DialStream(ctx context.Context, to string) (net.Conn, error) {
+	if !strings.HasSuffix(to, ":1") {
+		<-ctx.Done()
+		return nil, ctx.Err()
+	}
+	return o.Memory.DialStream(ctx, to)
+}
+
+// No batch is a crowd by itself, but two would take all streams.
+func TestSilentSeedsOfEarlierBatchesLeaveStreams(t *testing.T) {
+	useSlowDNS(t)
+	seeds := []string{"800ms.test.:1"}
+	for i := range 32 {
+		seeds = append(seeds, fmt.Sprint("10.0.0.1:", 100+i), fmt.Sprint("200ms.test.:", 200+i))
+	}
+	bubble(t, func(t *testing.T, n network) {
+		n.start("10.0.0.1:1")
+		b := n.start("10.0.0.2:1", func(c *swim.Config) { c.Transport = onlyFirstPort{c.Transport.(*transport.Memory)} })
+		ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
+		defer cancel()
+		if err := b.Join(ctx, seeds...); err != nil {
+			t.Errorf("%.300v", err)
+		}
+		n.pass(2 * time.Minute)
+	})
 }

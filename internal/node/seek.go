@@ -193,7 +193,7 @@ func (s *seeker) lookAround() {
 func (s *seeker) contact(ctx context.Context, seeds []seed) (accepted int, problems []error) {
 	slices.SortStableFunc(seeds, func(a, b seed) int { return s.waited[b.addr] - s.waited[a.addr] })
 	waited := make(map[string]int)
-	results := s.node.contact(ctx, seeds, maxSeekAddrs, (*core.Machine).Rejoin)
+	results := s.node.newContact(maxSeekAddrs, (*core.Machine).Rejoin).add(ctx, seeds)
 	for range seeds {
 		switch r := <-results; {
 		case r.err == nil, errors.Is(r.err, errNotMerged): // Ready waits for the state

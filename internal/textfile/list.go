@@ -33,7 +33,7 @@ func (f File) List() (items []Item, err error) {
 		return f.jsonList()
 	}
 	text, number := f.Text, 0
-	if !strings.Contains(strings.TrimSpace(text), "\n") {
+	if !strings.Contains(text, "\n") {
 		text = unicodeLineEnds.Replace(text)
 	}
 	for line := range strings.Lines(text) {

@@ -56,6 +56,12 @@ func TestLists(t *testing.T) {
 	}
 }
 
+func TestSeparatorInTheCommentOfASingleLine(t *testing.T) {
+	if items, err := (File{"f", "a # pasted\u2028page\n"}).List(); err != nil || len(items) != 1 {
+		t.Errorf("%v, %v", items, err)
+	}
+}
+
 func TestInvalidLists(t *testing.T) {
 	for text, want := range map[string]string{
 		"a # caf\xe9\ncaf\xe9":          "f:2: the line is in another encoding",

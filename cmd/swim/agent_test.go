@@ -120,7 +120,6 @@ func TestSocket(t *testing.T) {
 	}
 }
 
-// systemd learns that the agent is ready and works.
 func TestSocketLeavesOtherFiles(t *testing.T) {
 	t.Chdir(t.TempDir())
 	other, err := net.ListenPacket("unixgram", "log")
@@ -143,6 +142,7 @@ func TestSocketLeavesOtherFiles(t *testing.T) {
 	}
 }
 
+// systemd learns that the agent is ready and works.
 func TestManager(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "n")
 	l, err := net.ListenUnixgram("unixgram", &net.UnixAddr{Name: path, Net: "unixgram"})

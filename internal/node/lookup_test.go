@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim"
+	"github.com/swim-go/swim/internal/node"
 	"github.com/swim-go/swim/transport"
 )
 
@@ -111,4 +112,31 @@ func TestSilentSeedsOfEarlierBatchesLeaveStreams(t *testing.T) {
 		}
 		n.pass(2 * time.Minute)
 	})
+}
+
+// Each name times out by itself, but all together take longer than a round.
+func TestSilentNamesLeaveTimeForOtherSeeds(t *testing.T) {
+	useSlowDNS(t)
+	seeds := []string{"10.0.0.1:1"}
+	for i := range 1000 {
+		seeds = append(seeds, fmt.Sprintf("100s.%d.test.:1", i))
+	}
+	bubble(t, func(t *testing.T, n network) {
+		a := n.start("10.0.0.1:1")
+		b := n.start("10.0.0.2:1", func(c *swim.Config) { c.Seeds = seeds })
+		if n.pass(time.Minute); a.Stats().Alive != 2 {
+			t.Error("it has not joined")
+		}
+		_ = b.Close()
+		n.pass(5 * time.Minute)
+	})
+}
+
+func TestSeedErrorShowsNoKey(t *testing.T) {
+	const key = "q0T7vXbL2mZc8RkWy5HdJ1uFn9GsA4eYpB6iO3tKxVw="
+	for _, text := range []string{key, key[:43], key[1:], key[:22] + "=="} {
+		if err := node.CheckSeed(text); err == nil || strings.Contains(err.Error(), key[5:20]) {
+			t.Errorf("%s: %v", text, err)
+		}
+	}
 }

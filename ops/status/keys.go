@@ -51,8 +51,9 @@ type rotation struct {
 	mu     sync.Mutex
 	sealer *security.KeyedSealer // of keyRequests
 	key    security.Key          // the new one, or the zero Key
-	// unsaved has the IDs of removed keys that the key file may still have.
-	unsaved []string
+	// stored has the IDs in the key file before a step that is not saved yet.
+	// The step may have removed some of those keys.
+	stored []string
 }
 
 // pending returns the key of a rotation that has not ended here, or the zero
@@ -93,7 +94,7 @@ func (s *Status) answerKey(_ context.Context, _ swim.Member, payload []byte) ([]
 			return nil, fmt.Errorf("the new keys would be lost at the next restart: %w", err)
 		}
 	}
-	s.rotation.unsaved = nil
+	s.rotation.stored = nil
 	return nil, nil
 }
 
@@ -108,12 +109,13 @@ func (s *Status) checkKeyFile(r keyRequest) error {
 		return err
 	}
 	added, _ := security.ParseKey(r.Secret) // a member that shares the file may have saved it
-	known := slices.Concat(s.options.Keys.Keys(), s.rotation.unsaved, []string{added.ID()})
+	known := slices.Concat(s.options.Keys.Keys(), s.rotation.stored, []string{added.ID()})
 	for _, id := range stored.Keys() {
 		if !slices.Contains(known, id) {
 			return fmt.Errorf("its key file has the key %s, which is not loaded; run swim keys reload there, or remove it", id)
 		}
 	}
+	s.rotation.stored = stored.Keys()
 	return nil
 }
 
@@ -145,7 +147,6 @@ func (s *Status) takeStep(r keyRequest) error {
 			if err := keys.Remove(id); err != nil {
 				return err
 			}
-			s.rotation.unsaved = append(s.rotation.unsaved, id)
 		}
 		s.rotation.key = security.Key{}
 		return nil

@@ -102,7 +102,8 @@ func TestRotationIsRepeatedAfterAFailedSave(t *testing.T) {
 	bubble(t, 3, sealed(t), func(t *testing.T, c *cluster) {
 		s := c.statuses[1]
 		keys := s.options.Keys
-		err := errors.Join(keys.Add(security.GenerateKey()), keys.Save(s.options.KeyFile), s.takeStep(keyRequest{Step: removeKeys, ID: keys.Keys()[0]}))
+		last := keyRequest{Step: removeKeys, ID: keys.Keys()[0]}
+		err := errors.Join(keys.Add(security.GenerateKey()), keys.Save(s.options.KeyFile), s.checkKeyFile(last), s.takeStep(last))
 		if err != nil {
 			t.Fatal(err)
 		}

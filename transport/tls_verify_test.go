@@ -6,6 +6,7 @@ import (
 	"crypto/rsa"
 	"crypto/tls"
 	"crypto/x509"
+	"crypto/x509/pkix"
 	"errors"
 	"fmt"
 	"io"
@@ -120,5 +121,18 @@ func TestIntermediateEndsAConnection(t *testing.T) {
 	chain := []*x509.Certificate{{NotAfter: now.Add(time.Hour)}, {NotAfter: now.Add(-time.Hour)}, {NotAfter: now.Add(10 * time.Minute)}}
 	if got := firstExpiry(chain); !got.Equal(chain[2].NotAfter) {
 		t.Errorf("it ends after %v", got.Sub(now))
+	}
+	ca := newAuthority(t)
+	middle := &authority{t: t}
+	middle.cert, middle.key = ca.issue(&x509.Certificate{
+		Subject: pkix.Name{CommonName: "middle"}, IsCA: true, BasicConstraintsValid: true,
+		KeyUsage: x509.KeyUsageCertSign, NotAfter: chain[2].NotAfter,
+	})
+	b := middle.config("b")
+	own := &b.TLS.Certificates[0]
+	own.Certificate, b.TLS.RootCAs = append(own.Certificate, middle.cert.Raw), ca.pool()
+	out, _ := openStream(t, listenTLS(t, ca.config("a")), listenTLS(t, b))
+	if end := out.(*tlsStream).Expires(); end.After(middle.cert.NotAfter.Add(time.Minute)) {
+		t.Errorf("the stream ends after %v", end.Sub(now))
 	}
 }

@@ -2,7 +2,7 @@ module github.com/swim-go/swim/ops/otel
 
 go 1.26.0
 
-require github.com/swim-go/swim v0.0.0-20261225184427-139c682a1c11
+require github.com/swim-go/swim v0.0.0-20261225191520-8206529e70fc
 
 require (
 	go.opentelemetry.io/otel v1.48.0

@@ -2,7 +2,9 @@ package node_test
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"net"
 	"testing"
 	"time"
 
@@ -81,4 +83,49 @@ func TestFurtherSeedsAreContactedIfUnknown(t *testing.T) {
 			t.Errorf("it has sent its list %d times", got)
 		}
 	})
+}
+
+// firewalled is a transport whose streams fail after a time.
+type firewalled struct {
+	swim.StreamTransport
+	after time.Duration
+}
+
+func (f firewalled) DialStream(ctx context.Context, _ string) (net.Conn, error) {
+	select {
+	case <-ctx.Done():
+		return nil, ctx.Err()
+	case <-time.After(f.after):
+		return nil, errors.New("no route to host")
+	}
+}
+
+// The first seeds of a long list get a stream before they could respond to a
+// packet. If that is blocked, they are joined in packets all the same.
+func TestManySeedsWithoutStreams(t *testing.T) {
+	seeds := []string{"a"}
+	for i := range 40 {
+		seeds = append(seeds, fmt.Sprint("gone", i))
+	}
+	for _, after := range []time.Duration{time.Microsecond, time.Hour} {
+		for _, admit := range []bool{false, true} {
+			t.Run(fmt.Sprint("streams fail after ", after, ", Admit ", admit), func(t *testing.T) {
+				bubble(t, func(t *testing.T, n network) {
+					n.start("a")
+					n.SetFaults(transport.Faults{MinDelay: 10 * time.Millisecond})
+					b := n.start("b", func(c *swim.Config) {
+						c.Transport = firewalled{c.Transport.(swim.StreamTransport), after}
+						if admit {
+							c.Admit = named(func(string) bool { return true })
+						}
+					})
+					ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
+					defer cancel()
+					if err := b.Join(ctx, seeds...); err != nil {
+						t.Error(err)
+					}
+				})
+			})
+		}
+	}
 }

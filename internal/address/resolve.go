@@ -103,6 +103,9 @@ func lookupHost(ctx context.Context, find lookup, host string) ([]netip.Addr, er
 	if !validHost(host) {
 		return nil, fmt.Errorf("%q is neither an IP address nor a host name", host)
 	}
+	if err := ctx.Err(); err != nil { // the resolver would send its query all the same
+		return nil, fmt.Errorf("cannot resolve %q: %w", host, err)
+	}
 	found, err := find(ctx, "ip", host)
 	if err == nil && len(found) == 0 {
 		err = errNoAddress

@@ -155,10 +155,14 @@ func TestResolveLocalhost(t *testing.T) {
 	if err != nil || !slices.Contains(got, "127.0.0.1:7946") {
 		t.Errorf("localhost is %q, %v", got, err)
 	}
+}
+
+func TestNoLookUpAfterTheEnd(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	if got, err := Resolve(ctx, "some.name.invalid", 7946); !errors.Is(err, context.Canceled) {
-		t.Errorf("ctx had ended: %q, %v", got, err)
+	b := book{names: names}
+	if _, err := resolve(ctx, b.lookup, "elsewhere", 7946); !errors.Is(err, context.Canceled) || b.asked > 0 {
+		t.Errorf("%v after %d look-ups", err, b.asked)
 	}
 }
 

@@ -151,13 +151,17 @@ func (s *story) askBroadcast() {
 }
 
 // askLeave lets one member leave, and then all others at the same time.
-func (s *story) askLeave() {
+func (s *story) askLeave(alone bool) {
 	one := s.some(1)
 	s.end(one[0])
 	s.callLeave(one)
 	_ = one[0].node.Close()
 	if s.well() {
-		s.agree("after one member left", s.viewLimit())
+		limit := s.viewLimit()
+		if alone { // the new member may have heard of some that went, and is alone in turn
+			limit = aloneLimit
+		}
+		s.agree("after one member left", limit)
 		s.judgeLeft(one)
 	}
 	rest := s.live()

@@ -163,10 +163,10 @@ func TestFirstNodeRestarts(t *testing.T) {
 			c.Kill(0)
 			time.Sleep(200 * time.Millisecond)
 			n := start(t, c.Network, addr, swim.Config{Name: "node-0"})
-			// Each of the others pings it once in nine periods, and the first
-			// ping may be the ninth.
-			if !within(10*time.Second, func() bool { return sees(n, 10) }) {
-				t.Errorf("10 s after its restart it knows %d of 10 members", len(n.Members()))
+			// The others have seen it end, and ping it after at most 1.25 times
+			// Timing.ReconnectInterval.
+			if !within(13*time.Second, func() bool { return sees(n, 10) }) {
+				t.Errorf("13 s after its restart it knows %d of 10 members", len(n.Members()))
 			}
 		})
 	}

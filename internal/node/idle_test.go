@@ -1,6 +1,7 @@
 package node_test
 
 import (
+	"bytes"
 	"runtime"
 	"testing"
 	"time"
@@ -14,7 +15,7 @@ import (
 func TestIdleNodeHasFewGoroutines(t *testing.T) {
 	bubble(t, func(t *testing.T, n network) {
 		const size = 8
-		before := runtime.NumGoroutine()
+		before := inBubbles()
 		nodes := make([]*swim.Node, size)
 		for i := range nodes {
 			name := string(rune('a' + i))
@@ -25,8 +26,15 @@ func TestIdleNodeHasFewGoroutines(t *testing.T) {
 		}
 		n.waitLive(nodes[0], size)
 		n.pass(time.Minute)
-		if got := runtime.NumGoroutine() - before; got > size*(4+6) {
-			t.Errorf("%d goroutines for each of %d idle nodes, want 10", got/size, size)
+		if got := inBubbles() - before; got > size*(4+6) {
+			t.Errorf("%d goroutines for %d idle nodes, want 10 each", got, size)
 		}
 	})
+}
+
+// inBubbles returns the number of goroutines in virtual time. The result of
+// runtime.NumGoroutine can be off while another goroutine starts or ends.
+func inBubbles() int {
+	stacks := make([]byte, 1<<20)
+	return bytes.Count(stacks[:runtime.Stack(stacks, true)], []byte(", synctest bubble "))
 }

@@ -60,27 +60,37 @@ func TestOutgoingConnectionsAreBounded(t *testing.T) {
 			for range 10 {
 				peers = append(peers, listenTCP(t, TCPConfig{}))
 			}
-			for i, b := range peers {
+			for _, b := range peers {
 				ask(t, a, b, "hello")
 				if s := a.Stats(); s.Outgoing > 3 {
 					t.Fatalf("%d connections", s.Outgoing)
 				}
 				// Until the peer has accepted, the connection
 				// is in use.
-				eventually(t, "opened", func() bool { return a.Stats().Opened == uint64(i+1) })
+				eventually(t, "idle", a.dialedAreIdle)
 			}
 			eventually(t, "all but three are closed", func() bool { return a.Stats().Shed == 7 })
 			// The last three are open still: it was the longest
-			// idle that went. On a slow machine, that one may still
-			// be in use for a moment, and the next one goes.
+			// idle that went.
 			for _, b := range peers[7:] {
 				ask(t, a, b, "hello again")
 			}
-			if s := a.Stats(); s.Opened > 11 {
-				t.Errorf("%d connections for ten peers, want 10 or 11", s.Opened)
+			if s := a.Stats(); s.Opened != 10 {
+				t.Errorf("%d connections for ten peers", s.Opened)
 			}
 		})
 	}
+}
+
+func (t *TCP) dialedAreIdle() bool {
+	t.pool.mu.Lock()
+	defer t.pool.mu.Unlock()
+	for _, s := range t.pool.dialed {
+		if _, idle := s.idleSince(); !idle {
+			return false
+		}
+	}
+	return true
 }
 
 // TestIdleCallerMakesRoom: of the incoming connections, the one that was idle

@@ -61,8 +61,8 @@ func (r *roaming) AcceptStream() (net.Conn, error) {
 	}
 }
 
-// The address of a host changes. Its node announces the new one before the others
-// declare it failed.
+// The address of a host changes. Its node announces the new one within three
+// seconds.
 func TestHostMoves(t *testing.T) {
 	effort.Long(t)
 	for _, interval := range []time.Duration{time.Second, 5 * time.Second} {
@@ -87,10 +87,13 @@ func moveHost(t *testing.T, n network, size int, interval time.Duration) {
 	for _, to := range []string{"new", "newer"} {
 		n.pass(time.Minute)
 		host.move(n.listen(to))
-		n.pass(30 * time.Second)
+		if n.pass(3 * time.Second); a.Local().Addr != to {
+			t.Errorf("after 3 s it announces %s, want %s", a.Local().Addr, to)
+		}
+		n.pass(5 * time.Second)
 		for _, o := range others {
-			if m, _ := o.Member("a"); m.Addr != to || m.State != swim.Alive || o.Stats().Protocol.SuspicionsExpired > 0 {
-				t.Errorf("%s lists it as %v at %s after %d failures, want alive at %s", o.Local().Name, m.State, m.Addr, o.Stats().Protocol.SuspicionsExpired, to)
+			if m, _ := o.Member("a"); m.Addr != to || m.State != swim.Alive {
+				t.Errorf("%s lists it as %v at %s, want alive at %s", o.Local().Name, m.State, m.Addr, to)
 			}
 		}
 	}

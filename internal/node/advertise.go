@@ -34,8 +34,7 @@ type follower struct {
 	local  bool          // it is a loopback address
 }
 
-// followInterval is the minimum time between two looks. It is shorter than the detection
-// of a failure.
+// followInterval is the minimum time between two looks.
 const followInterval = 2 * time.Second
 
 // localInterval is the additional time for a loopback address that is pinged. Other nodes

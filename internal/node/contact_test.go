@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"strings"
 	"testing"
 	"time"
 
@@ -128,4 +129,33 @@ func TestManySeedsWithoutStreams(t *testing.T) {
 			})
 		}
 	}
+}
+
+// The wait for packets does not hide why streams failed, and is left out where
+// packets cannot help.
+func TestManySeedsFailWithTheCause(t *testing.T) {
+	var seeds []string
+	for i := range 40 {
+		seeds = append(seeds, fmt.Sprint("n", i))
+	}
+	bubble(t, func(t *testing.T, n network) {
+		b := n.start("b", func(c *swim.Config) { c.Transport = firewalled{c.Transport.(swim.StreamTransport), time.Microsecond} })
+		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+		defer cancel()
+		if err := b.Join(ctx, seeds...); err == nil || !strings.Contains(err.Error(), "no route to host") {
+			t.Errorf("with a short context: %.200v", err)
+		}
+	})
+	bubble(t, func(t *testing.T, n network) {
+		n.start(seeds[0])
+		n.SetFaults(transport.Faults{MinDelay: 10 * time.Millisecond})
+		b := n.start("b", func(c *swim.Config) {
+			c.Transport = firewalled{c.Transport.(swim.StreamTransport), time.Hour}
+			c.Merge = func(context.Context, swim.Member, []swim.Member) error { return nil }
+		})
+		began := time.Now()
+		if err := b.Join(t.Context(), seeds...); err == nil || time.Since(began) > 7*time.Second {
+			t.Errorf("with Merge after %v: %.200v", time.Since(began), err)
+		}
+	})
 }

@@ -151,14 +151,17 @@ func (s *story) askBroadcast() {
 }
 
 // askLeave lets one member leave, and then all others at the same time.
-func (s *story) askLeave(alone bool) {
+//
+// If silence left a member alone, the new one may have heard of some that went.
+// Then it is alone in turn, and cannot tell whether they would confirm.
+func (s *story) askLeave(silent bool) {
 	one := s.some(1)
 	s.end(one[0])
-	s.callLeave(one)
+	s.callLeave(one, false)
 	_ = one[0].node.Close()
 	if s.well() {
 		limit := s.viewLimit()
-		if alone { // the new member may have heard of some that went, and is alone in turn
+		if silent {
 			limit = aloneLimit
 		}
 		s.agree("after one member left", limit)
@@ -168,16 +171,16 @@ func (s *story) askLeave(alone bool) {
 	for _, p := range rest {
 		s.end(p)
 	}
-	s.callLeave(rest)
+	s.callLeave(rest, silent)
 }
 
 // callLeave calls Leave on all given members at the same time, without a limit of
 // its own.
-func (s *story) callLeave(of []*process) {
+func (s *story) callLeave(of []*process, isolated bool) {
 	well := s.well()
 	// Where pairs of members cannot reach each other, the only one that stays may
 	// be the one that cannot confirm.
-	unconfirmed := s.pairs() != nil && (s.Members == 2 || len(of) > 1)
+	unconfirmed := isolated || s.pairs() != nil && (s.Members == 2 || len(of) > 1)
 	s.call("Leave", of, leaveLimit, &s.result.Leave, func(p *process) error {
 		return p.node.Leave(context.Background())
 	}, func(p *process, err error) bool {

@@ -8,7 +8,7 @@ func (s *story) leave(gone []*process) {
 		s.end(p)
 	}
 	if s.How == Left {
-		s.callLeave(gone)
+		s.callLeave(gone, false)
 	}
 	for _, p := range gone {
 		addr := p.socket.Addr()

@@ -116,7 +116,7 @@ func (s *story) tell() {
 	if s.well() {
 		s.askBroadcast()
 	}
-	s.askLeave(alone)
+	s.askLeave(alone && !s.refuses())
 }
 
 // well reports whether there was no problem yet. What follows from one is not

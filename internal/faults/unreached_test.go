@@ -60,7 +60,9 @@ func TestBecomesUnreached(t *testing.T) {
 			time.Sleep(20 * time.Second)
 			x.pass(none)
 			time.Sleep(3 * time.Minute)
-			x.wantFailed(others, 1)
+			// It refutes for a period after the last ping, and then until its
+			// address check has ended: under two seconds.
+			x.wantFailed(others, 4)
 			x.pass(all)
 			time.Sleep(time.Minute)
 			x.wantBack(others)

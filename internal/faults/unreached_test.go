@@ -75,8 +75,9 @@ func TestBecomesUnreached(t *testing.T) {
 func TestPartlyReached(t *testing.T) {
 	// How soon all know a witness is chance: 1 to 5 suspicions in 300 seeds of
 	// the hardest case. Without witnesses there are about 70.
-	const most = 15
-	for _, c := range []struct{ size, reach int }{{3, 1}, {5, 1}, {10, 8}, {10, 4}, {10, 1}, {32, 15}, {32, 3}} {
+	for _, c := range []struct{ size, reach, most int }{
+		{3, 1, 3}, {5, 1, 3}, {10, 8, 3}, {10, 4, 3}, {10, 1, 10}, {32, 15, 6}, {32, 3, 10},
+	} {
 		reaches := func(from string) bool {
 			var i int
 			_, err := fmt.Sscanf(from, "n%d", &i)
@@ -87,8 +88,8 @@ func TestPartlyReached(t *testing.T) {
 			others := x.startOthers(c.size-1, "x")
 			time.Sleep(3 * time.Minute)
 			for _, n := range others {
-				if failed, suspected := x.count(n, swim.EventFailed), x.count(n, swim.EventSuspected); failed > 0 || suspected > most {
-					t.Errorf("on %s it failed %d times and was suspected %d times, want 0 and at most %d", n.Local().Name, failed, suspected, most)
+				if failed, suspected := x.count(n, swim.EventFailed), x.count(n, swim.EventSuspected); failed > 0 || suspected > c.most {
+					t.Errorf("on %s it failed %d times and was suspected %d times, want 0 and at most %d", n.Local().Name, failed, suspected, c.most)
 				}
 			}
 		})

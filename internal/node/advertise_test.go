@@ -62,7 +62,7 @@ func (r *roaming) AcceptStream() (net.Conn, error) {
 }
 
 // The address of a host changes. Its node announces the new one within three
-// seconds.
+// seconds, and before the others declare it failed.
 func TestHostMoves(t *testing.T) {
 	effort.Long(t)
 	for _, interval := range []time.Duration{time.Second, 5 * time.Second} {
@@ -84,6 +84,8 @@ func moveHost(t *testing.T, n network, size int, interval time.Duration) {
 		n.join(others[i], "old")
 	}
 	n.waitLive(a, size)
+	// With slow probes the others can be faster: in 4 of 1,000 runs of three members.
+	mayFail := size > 2 && interval > time.Second
 	for _, to := range []string{"new", "newer"} {
 		n.pass(time.Minute)
 		host.move(n.listen(to))
@@ -94,6 +96,9 @@ func moveHost(t *testing.T, n network, size int, interval time.Duration) {
 		for _, o := range others {
 			if m, _ := o.Member("a"); m.Addr != to || m.State != swim.Alive {
 				t.Errorf("%s lists it as %v at %s, want alive at %s", o.Local().Name, m.State, m.Addr, to)
+			}
+			if failures := o.Stats().Protocol.SuspicionsExpired; failures > 0 && !mayFail {
+				t.Errorf("%s has declared it failed %d times", o.Local().Name, failures)
 			}
 		}
 	}

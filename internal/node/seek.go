@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"math/rand/v2"
 	"slices"
 	"sync/atomic"
 	"time"
@@ -101,7 +100,7 @@ func (s *seeker) run() {
 		} else {
 			pause = minSeekPause
 		}
-		if !sleep(wait*3/4+rand.N(wait/2+1), s.node.closing) {
+		if !sleep(between(s.node.random, wait*3/4, wait*3/4+wait/2), s.node.closing) {
 			return
 		}
 	}
@@ -165,7 +164,7 @@ func (s *seeker) findCluster(quiet bool) bool {
 // lookAround contacts one of the seeds where no live member is, if it is this
 // node's turn.
 func (s *seeker) lookAround() {
-	if len(s.seeds) == 0 && s.discover == nil || rand.N(max(s.node.directory.live(), 1)) >= seekShare {
+	if len(s.seeds) == 0 && s.discover == nil || s.node.random.IntN(max(s.node.directory.live(), 1)) >= seekShare {
 		return
 	}
 	ctx, cancel := context.WithTimeout(s.node.context, seedTimeout)
@@ -231,7 +230,7 @@ func (s *seeker) remembered(ctx context.Context, given []seed) []seed {
 	for _, g := range given {
 		delete(names, g.addr)
 	}
-	found, _ := s.resolve(ctx, slices.Collect(maps.Keys(names)))
+	found, _ := s.resolve(ctx, slices.Sorted(maps.Keys(names)))
 	for i := range found {
 		found[i].member = names[found[i].text]
 	}
@@ -244,11 +243,11 @@ func (s *seeker) resolve(ctx context.Context, texts []string) (found []seed, pro
 	ctx, cancel := context.WithTimeout(ctx, seedTimeout/2) // a silent name must leave time for the others
 	defer cancel()
 	texts = slices.Clone(texts)
-	rand.Shuffle(len(texts), func(i, j int) { texts[i], texts[j] = texts[j], texts[i] })
+	s.node.random.Shuffle(len(texts), func(i, j int) { texts[i], texts[j] = texts[j], texts[i] })
 	for seeds, failed := range s.node.resolve(ctx, texts[:min(len(texts), maxSeedAddrs)]) {
 		found, problems = append(found, seeds...), append(problems, failed...)
 	}
-	rand.Shuffle(len(found), func(i, j int) { found[i], found[j] = found[j], found[i] })
+	s.node.random.Shuffle(len(found), func(i, j int) { found[i], found[j] = found[j], found[i] })
 	return found, problems
 }
 

@@ -26,7 +26,7 @@ func TestOneWayLinkIsDegraded(t *testing.T) {
 			}
 		}
 		n.Cut([]string{"a"}, []string{"b"})
-		cut := time.Now()
+		cut := time.Now().Add(time.Millisecond) // an ack of b may be on its way
 		n.pass(time.Minute)
 		for _, node := range nodes {
 			own, degraded := node.Local().Name, 0

@@ -8,11 +8,11 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/swim-go/swim"
 	"github.com/swim-go/swim/internal/effort"
+	"github.com/swim-go/swim/internal/repeatable"
 	"github.com/swim-go/swim/transport"
 	"github.com/swim-go/swim/wire"
 )
@@ -128,7 +128,7 @@ func TestTimingFollowsTheMembers(t *testing.T) {
 	// If there are two, none of them can have a second accuser.
 	for size, most := range map[int]time.Duration{2: 8 * time.Second, 3: 5 * time.Second, 10: 5 * time.Second} {
 		t.Run(fmt.Sprint(size), func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) {
+			repeatable.Test(t, func(t *testing.T) {
 				c := &troop{T: t, network: transport.NewMemoryNetwork(1)}
 				for i := range size {
 					m, _ := c.listen(i)
@@ -170,7 +170,7 @@ func TestTimingFollowsTheMembers(t *testing.T) {
 // Swim nodes that join, change, leave and come back are known as such at once.
 func TestTimingDoesNotFlap(t *testing.T) {
 	effort.Long(t)
-	synctest.Test(t, func(t *testing.T) {
+	repeatable.Test(t, func(t *testing.T) {
 		c := &troop{T: t, network: transport.NewMemoryNetwork(1)}
 		start := func(i int) {
 			m, _ := c.listen(i)
@@ -220,7 +220,7 @@ func TestTimingDoesNotFlap(t *testing.T) {
 func TestAProcessIsReplacedInPlace(t *testing.T) {
 	effort.Long(t)
 	for size, most := range map[int]time.Duration{3: 3 * time.Second, 30: 8 * time.Second} {
-		synctest.Test(t, func(t *testing.T) {
+		repeatable.Test(t, func(t *testing.T) {
 			c := &troop{T: t, network: transport.NewMemoryNetwork(1)}
 			for i := range size {
 				m, _ := c.listen(i)

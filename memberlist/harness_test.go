@@ -22,6 +22,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/swim-go/swim/internal/repeatable"
 )
 
 // cluster is a simulated network with its members.
@@ -33,7 +35,7 @@ type cluster struct {
 
 // simulate runs a test in virtual time.
 func simulate(t *testing.T, test func(*cluster)) {
-	synctest.Test(t, func(t *testing.T) {
+	repeatable.Test(t, func(t *testing.T) {
 		c := &cluster{T: t}
 		defer func() {
 			for _, m := range c.members {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/swim-go/swim"
 	"github.com/swim-go/swim/internal/effort"
+	"github.com/swim-go/swim/internal/repeatable"
 	"github.com/swim-go/swim/swimtest"
 )
 
@@ -109,7 +110,7 @@ func TestContract(t *testing.T) {
 // The next delegate receives all that is not part of a question. Invalid
 // questions and replies are dropped.
 func TestPassThrough(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	repeatable.Test(t, func(t *testing.T) {
 		r := new(recorder)
 		q, other := New(r), New(nil)
 		c := swimtest.NewCluster(t, 2, func(i int, cfg *swim.Config) {

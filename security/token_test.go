@@ -13,12 +13,12 @@ import (
 	"net/netip"
 	"strings"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/swim-go/swim"
 	"github.com/swim-go/swim/internal/effort"
 	"github.com/swim-go/swim/internal/protocol"
+	"github.com/swim-go/swim/internal/repeatable"
 )
 
 // privateKey is a private key that is the same in each run.
@@ -121,7 +121,7 @@ func TestExpiryIsNotRemembered(t *testing.T) {
 }
 
 func TestRequireToken(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) { // in which the time of day is that of 2000
+	repeatable.Test(t, func(t *testing.T) { // in which the time of day is that of 2000
 		admit := All(AllowNetworks(netip.MustParsePrefix("10.0.0.0/8")), RequireToken("prod", publicKey(1)))
 		m := swim.Member{Name: "db-1", Addr: "10.1.2.3:7946"}
 		token := sign(t, 1, Grant{Name: "db-1", Cluster: "prod", NotAfter: time.Now().Add(time.Hour)})

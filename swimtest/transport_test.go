@@ -8,11 +8,11 @@ import (
 	"os"
 	"strings"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/swim-go/swim"
 	"github.com/swim-go/swim/internal/effort"
+	"github.com/swim-go/swim/internal/repeatable"
 	"github.com/swim-go/swim/transport"
 )
 
@@ -452,7 +452,7 @@ func TestOpenFilesAreFreed(t *testing.T) {
 			continue
 		}
 		w := new(witness)
-		synctest.Test(t, func(t *testing.T) {
+		repeatable.Test(t, func(t *testing.T) {
 			observe(w, t, &s, networkOf(func(t *testing.T, s *faultyTransport) {
 				f, err := os.Open(os.DevNull)
 				if err != nil {

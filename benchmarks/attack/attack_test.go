@@ -10,7 +10,6 @@ import (
 	"os"
 	"reflect"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/swim-go/swim"
@@ -18,12 +17,13 @@ import (
 	"github.com/swim-go/swim/codec"
 	"github.com/swim-go/swim/internal/envelope"
 	"github.com/swim-go/swim/internal/protocol"
+	"github.com/swim-go/swim/internal/repeatable"
 	"github.com/swim-go/swim/transport"
 	"github.com/swim-go/swim/wire"
 )
 
 func TestPaceHoldsItsRate(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	repeatable.Test(t, func(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
 		defer cancel()
 		calls := 0
@@ -201,7 +201,7 @@ func TestPlanIsChecked(t *testing.T) {
 
 // The command fails if, and only if, a running node is accused.
 func TestAccused(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	repeatable.Test(t, func(t *testing.T) {
 		network := transport.NewMemoryNetwork(1)
 		c, err := cluster.Start(t.Context(), minNodes, func(name string) (swim.Transport, error) { return network.Listen(name) })
 		if err != nil {

@@ -11,10 +11,10 @@ import (
 	"regexp"
 	"strings"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/swim-go/swim"
+	"github.com/swim-go/swim/internal/repeatable"
 	"github.com/swim-go/swim/ops/status"
 	"github.com/swim-go/swim/query"
 	"github.com/swim-go/swim/security"
@@ -53,7 +53,7 @@ func serveCommands(t *testing.T, h http.Handler) {
 // bubble runs a test in virtual time with ada, bob and cora. Commands run at
 // bob.
 func bubble(t *testing.T, test func(*testing.T, *swimtest.Cluster)) {
-	synctest.Test(t, func(t *testing.T) {
+	repeatable.Test(t, func(t *testing.T) {
 		c, key := swimtest.NewCluster(t, 0, nil), security.GenerateKey()
 		c.Network.SetFaults(transport.Faults{MinDelay: time.Millisecond, MaxDelay: time.Millisecond})
 		for _, name := range []string{"ada", "bob", "cora"} {
@@ -183,7 +183,7 @@ func TestEvents(t *testing.T) {
 }
 
 func TestStoppedAgent(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	repeatable.Test(t, func(t *testing.T) {
 		serveCommands(t, http.HandlerFunc(func(http.ResponseWriter, *http.Request) { <-t.Context().Done() }))
 		for _, line := range []string{"members", "members -watch", "events", "query x", "keys rotate", "doctor"} {
 			began := time.Now()

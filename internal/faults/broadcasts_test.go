@@ -6,11 +6,11 @@ import (
 	"log/slog"
 	"sync/atomic"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/swim-go/swim"
 	"github.com/swim-go/swim/internal/effort"
+	"github.com/swim-go/swim/internal/repeatable"
 	"github.com/swim-go/swim/swimtest"
 	"github.com/swim-go/swim/transport"
 )
@@ -32,7 +32,7 @@ func (e *ear) NotifyBroadcast(_ swim.Member, _ string, p []byte) {
 // A member that was cut off for a minute gets each broadcast of that time, or
 // knows that it is missing.
 func TestMissedBroadcastsAreKnown(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	repeatable.Test(t, func(t *testing.T) {
 		ears := make([]*ear, 3)
 		c := swimtest.NewCluster(t, 3, func(i int, cfg *swim.Config) {
 			quiet(i, cfg)
@@ -60,7 +60,7 @@ func TestMissedBroadcastsAreKnown(t *testing.T) {
 // A member that joins later gets the next broadcast of each other one as soon as
 // the rest do.
 func TestLateJoinerHearsAtOnce(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	repeatable.Test(t, func(t *testing.T) {
 		c := swimtest.NewCluster(t, 3, quiet)
 		if err := c.Nodes[0].Broadcast(t.Context(), "x", []byte("one")); err != nil {
 			t.Fatal(err)

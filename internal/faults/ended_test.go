@@ -4,11 +4,11 @@ import (
 	"fmt"
 	"sync/atomic"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/swim-go/swim"
 	"github.com/swim-go/swim/internal/effort"
+	"github.com/swim-go/swim/internal/repeatable"
 	"github.com/swim-go/swim/swimtest"
 )
 
@@ -22,7 +22,7 @@ func TestGapsOfEndedProcesses(t *testing.T) {
 			for cutOff := 1; cutOff <= 2; cutOff++ {
 				for earlier := range 2 {
 					t.Run(fmt.Sprint(how, " ", away, cutOff, earlier), func(t *testing.T) {
-						synctest.Test(t, func(t *testing.T) { gapOfEnded(t, how, away, cutOff, earlier) })
+						repeatable.Test(t, func(t *testing.T) { gapOfEnded(t, how, away, cutOff, earlier) })
 					})
 				}
 			}

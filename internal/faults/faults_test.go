@@ -11,6 +11,7 @@ import (
 
 	"github.com/swim-go/swim"
 	"github.com/swim-go/swim/internal/effort"
+	"github.com/swim-go/swim/internal/repeatable"
 	"github.com/swim-go/swim/swimtest"
 	"github.com/swim-go/swim/transport"
 )
@@ -40,8 +41,7 @@ func TestMassDeath(t *testing.T) {
 	for how, die := range map[string]func(*swimtest.Cluster, int){"hosts": (*swimtest.Cluster).Vanish, "processes": (*swimtest.Cluster).Kill} {
 		for _, v := range []struct{ size, survivors int }{{3, 1}, {5, 1}, {10, 2}, {30, 2}, {30, 3}, {60, 4}} {
 			t.Run(fmt.Sprintf("%d of %d survive, %s die", v.survivors, v.size, how), func(t *testing.T) {
-				defer repeatable(t, t.Name())()
-				synctest.Test(t, func(t *testing.T) {
+				repeatable.Test(t, func(t *testing.T) {
 					massDeath(t, v.size, v.survivors, die)
 				})
 			})
@@ -70,8 +70,7 @@ func massDeath(t *testing.T, size, survivors int, die func(*swimtest.Cluster, in
 
 // A firewall drops UDP and lets TCP pass. Failures are still detected.
 func TestPacketsBlocked(t *testing.T) {
-	defer repeatable(t, t.Name())()
-	synctest.Test(t, func(t *testing.T) {
+	repeatable.Test(t, func(t *testing.T) {
 		net := transport.NewMemoryNetwork(1)
 		listen := func(i int, cfg *swim.Config) {
 			quiet(i, cfg)
@@ -90,8 +89,7 @@ func TestPacketsBlocked(t *testing.T) {
 // keep the living members from each other, however few streams a node may open.
 func TestHangingStreamsGiveWay(t *testing.T) {
 	effort.Long(t)
-	defer repeatable(t, t.Name())()
-	synctest.Test(t, func(t *testing.T) {
+	repeatable.Test(t, func(t *testing.T) {
 		const size, gone = 16, 8
 		net := transport.NewMemoryNetwork(1)
 		var mu sync.Mutex
@@ -131,8 +129,7 @@ func TestHangingStreamsGiveWay(t *testing.T) {
 func TestLeaveEnds(t *testing.T) {
 	for _, size := range []int{2, 3, 5} {
 		t.Run(fmt.Sprint(size), func(t *testing.T) {
-			defer repeatable(t, t.Name())()
-			synctest.Test(t, func(t *testing.T) {
+			repeatable.Test(t, func(t *testing.T) {
 				c := swimtest.NewCluster(t, size, quiet)
 				time.Sleep(5 * time.Second)
 				for i := 1; i < size; i++ {
@@ -154,9 +151,8 @@ func TestLeaveEnds(t *testing.T) {
 // seeds, and all others know it.
 func TestFirstNodeRestarts(t *testing.T) {
 	effort.Long(t)
-	defer repeatable(t, t.Name())()
 	for down := range 10 {
-		synctest.Test(t, func(t *testing.T) {
+		repeatable.Test(t, func(t *testing.T) {
 			c := swimtest.NewCluster(t, 10, quiet)
 			time.Sleep(time.Minute + time.Duration(down)*170*time.Millisecond)
 			addr := c.Nodes[0].Local().Addr
@@ -191,8 +187,7 @@ func start(t *testing.T, net *transport.MemoryNetwork, addr string, cfg swim.Con
 
 // Most addresses in DNS are those of containers that are gone.
 func TestStaleSeeds(t *testing.T) {
-	defer repeatable(t, t.Name())()
-	synctest.Test(t, func(t *testing.T) {
+	repeatable.Test(t, func(t *testing.T) {
 		c := swimtest.NewCluster(t, 5, quiet)
 		var seeds []string
 		for i := range 295 {
@@ -212,8 +207,7 @@ func TestStaleSeeds(t *testing.T) {
 // The two members are behind translators that do not let them reach their own
 // public addresses.
 func TestPairWithoutHairpin(t *testing.T) {
-	defer repeatable(t, t.Name())()
-	synctest.Test(t, func(t *testing.T) {
+	repeatable.Test(t, func(t *testing.T) {
 		net := transport.NewMemoryNetwork(3)
 		c := swimtest.NewCluster(t, 2, func(i int, cfg *swim.Config) {
 			quiet(i, cfg)
@@ -239,8 +233,7 @@ func (t noHairpin) WritePacket(p []byte, to string) error {
 
 // Ready reports the present state: a node that receives nothing is not ready.
 func TestCutOffIsNotReady(t *testing.T) {
-	defer repeatable(t, t.Name())()
-	synctest.Test(t, func(t *testing.T) {
+	repeatable.Test(t, func(t *testing.T) {
 		c := swimtest.NewCluster(t, 3, quiet)
 		time.Sleep(10 * time.Second)
 		c.Partition([]int{0, 1}, []int{2})
@@ -257,8 +250,7 @@ func TestCutOffIsNotReady(t *testing.T) {
 // container. It must not occupy the others.
 func TestWrongAdvertise(t *testing.T) {
 	effort.Long(t)
-	defer repeatable(t, t.Name())()
-	synctest.Test(t, func(t *testing.T) {
+	repeatable.Test(t, func(t *testing.T) {
 		c := swimtest.NewCluster(t, 10, quiet)
 		c.Start(func(i int, cfg *swim.Config) {
 			quiet(i, cfg)

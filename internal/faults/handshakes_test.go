@@ -7,11 +7,11 @@ import (
 	"slices"
 	"sync"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/swim-go/swim"
 	"github.com/swim-go/swim/internal/effort"
+	"github.com/swim-go/swim/internal/repeatable"
 	"github.com/swim-go/swim/transport"
 )
 
@@ -101,8 +101,7 @@ func TestHandshakesOnABusyHost(t *testing.T) {
 	effort.Long(t)
 	for _, each := range []time.Duration{5 * time.Millisecond, 10 * time.Millisecond, 20 * time.Millisecond} {
 		t.Run(each.String(), func(t *testing.T) {
-			defer repeatable(t, t.Name())()
-			synctest.Test(t, func(t *testing.T) { startOnBusyHost(t, each) })
+			repeatable.Test(t, func(t *testing.T) { startOnBusyHost(t, each) })
 		})
 	}
 }

@@ -2,11 +2,11 @@ package faults
 
 import (
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/swim-go/swim"
 	"github.com/swim-go/swim/internal/effort"
+	"github.com/swim-go/swim/internal/repeatable"
 	"github.com/swim-go/swim/swimtest"
 	"github.com/swim-go/swim/transport"
 )
@@ -16,8 +16,7 @@ import (
 // traffic.
 func TestLossIsNoOutage(t *testing.T) {
 	effort.Exhaustive(t)
-	defer repeatable(t, t.Name())()
-	synctest.Test(t, func(t *testing.T) {
+	repeatable.Test(t, func(t *testing.T) {
 		const size, minutes = 30, 2
 		net := transport.NewMemoryNetwork(1)
 		swimtest.NewCluster(t, size, func(i int, cfg *swim.Config) {

@@ -2,16 +2,14 @@ package faults
 
 import (
 	"context"
-	cryptorand "crypto/rand"
-	"crypto/sha256"
 	"fmt"
 	"math/rand/v2"
-	"runtime"
 	"strconv"
 	"sync"
 	"testing"
-	"testing/synctest"
 	"time"
+
+	"github.com/swim-go/swim/internal/repeatable"
 )
 
 // What users may rely on.
@@ -55,14 +53,13 @@ type story struct {
 }
 
 // Run runs a case in a bubble of its own. log receives all that its members see.
-// Only one case can run at a time: see repeatable.
+// Only one case can run at a time: see repeatable.Test.
 func Run(t *testing.T, c Case, log func(format string, args ...any)) Result {
-	defer repeatable(t, c.String())()
 	s := &story{
 		Case: c, log: log, running: make(map[string]*process),
 		rng: rand.New(rand.NewPCG(c.Seed, uint64(c.Members))),
 	}
-	synctest.Test(t, func(*testing.T) {
+	repeatable.TestWith(t, c.String(), func(*testing.T) {
 		s.began, s.net = time.Now(), newNetwork(c.Seed)
 		s.tell()
 		for _, p := range s.started {
@@ -71,21 +68,6 @@ func Run(t *testing.T, c Case, log func(format string, args ...any)) Result {
 		}
 	})
 	return s.result
-}
-
-// repeatable makes a seed give nearly the same run each time, also on a busy
-// machine, until end is called: nodes draw their seeds from crypto/rand, and on one
-// processor goroutines take turns. The choices of select statements stay random.
-//
-// That changes the whole process, so t must not be a parallel test.
-func repeatable(t *testing.T, seed string) (end func()) {
-	t.Setenv("SWIM_FAULTS_SEED", seed) // panics in a parallel test
-	reader, processors := cryptorand.Reader, runtime.GOMAXPROCS(1)
-	cryptorand.Reader = rand.NewChaCha8(sha256.Sum256([]byte(seed)))
-	return func() {
-		cryptorand.Reader = reader
-		runtime.GOMAXPROCS(processors)
-	}
 }
 
 // tell is the whole story.

@@ -6,11 +6,11 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/swim-go/swim"
 	"github.com/swim-go/swim/internal/effort"
+	"github.com/swim-go/swim/internal/repeatable"
 	"github.com/swim-go/swim/transport"
 )
 
@@ -39,8 +39,7 @@ func none(string) bool { return false }
 func translate(t *testing.T, name string, passes func(from string) bool, test func(t *testing.T, x *translator)) {
 	effort.Long(t)
 	t.Run(name, func(t *testing.T) {
-		defer repeatable(t, t.Name())()
-		synctest.Test(t, func(t *testing.T) {
+		repeatable.Test(t, func(t *testing.T) {
 			x := &translator{
 				t: t, net: transport.NewMemoryNetwork(1), log: new(logText), passes: passes,
 				counts: make(map[string]map[swim.EventKind]int),

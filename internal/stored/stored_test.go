@@ -13,10 +13,10 @@ import (
 	"path/filepath"
 	"slices"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/swim-go/swim"
+	"github.com/swim-go/swim/internal/repeatable"
 	"github.com/swim-go/swim/security"
 	"github.com/swim-go/swim/transport"
 )
@@ -60,7 +60,7 @@ func TestStoredSnapshot(t *testing.T) {
 		{Name: "zürich<1>", Addr: "127.74.0.3:7946"},
 		{Name: "dan", Addr: "127.74.0.4:7946"}, // had failed
 	} {
-		synctest.Test(t, func(t *testing.T) {
+		repeatable.Test(t, func(t *testing.T) {
 			network := transport.NewMemoryNetwork(1)
 			start := func(name, addr, snapshot string, primary int) *swim.Node {
 				keys := keyring(t)
@@ -108,7 +108,7 @@ func TestEarlierPassphrase(t *testing.T) {
 }
 
 func TestEarlierSnapshot(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	repeatable.Test(t, func(t *testing.T) {
 		network := transport.NewMemoryNetwork(1)
 		start := func(name, addr, snapshot string) *swim.Node {
 			endpoint, err := network.Listen(addr)

@@ -8,9 +8,9 @@ import (
 	"regexp"
 	"strings"
 	"testing"
-	"testing/synctest"
 
 	"github.com/swim-go/swim"
+	"github.com/swim-go/swim/internal/repeatable"
 	"github.com/swim-go/swim/swimtest"
 )
 
@@ -93,7 +93,7 @@ func TestTextFormat(t *testing.T) {
 }
 
 func TestHandler(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	repeatable.Test(t, func(t *testing.T) {
 		node := swimtest.NewCluster(t, 3, nil).Nodes[0]
 		response := httptest.NewRecorder()
 		Handler(node).ServeHTTP(response, httptest.NewRequest("GET", "/metrics", nil))

@@ -10,11 +10,11 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/swim-go/swim"
 	"github.com/swim-go/swim/internal/effort"
+	"github.com/swim-go/swim/internal/repeatable"
 	"github.com/swim-go/swim/query"
 	"github.com/swim-go/swim/security"
 	"github.com/swim-go/swim/swimtest"
@@ -34,7 +34,7 @@ type cluster struct {
 // bubble runs a test with a cluster of n members. options may be nil.
 func bubble(t *testing.T, n int, options func(i int) Options, test func(t *testing.T, c *cluster)) {
 	t.Helper()
-	synctest.Test(t, func(t *testing.T) {
+	repeatable.Test(t, func(t *testing.T) {
 		c := &cluster{t: t, options: options}
 		c.Cluster = swimtest.NewCluster(t, 0, nil)
 		for range n {

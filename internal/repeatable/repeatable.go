@@ -1,0 +1,99 @@
+// Package repeatable seeds the tests of whole nodes. A node draws its random
+// choices, such as the moments of its probes, from crypto/rand. So each run of a
+// test would be a new sample, and a rare one would fail a change that has
+// nothing to do with it.
+//
+// The seed of a test follows from its name and from the variable SWIM_SEED,
+// which selects other samples. The order of timers that are due together, and
+// of the cases of a select statement, remains the choice of the runtime.
+package repeatable
+
+import (
+	cryptorand "crypto/rand"
+	"crypto/sha256"
+	"encoding/binary"
+	"fmt"
+	"io"
+	"math/rand/v2"
+	"os"
+	"regexp"
+	"runtime"
+	"strings"
+	"sync"
+	"testing"
+	"testing/synctest"
+)
+
+const variable = "SWIM_SEED"
+
+// Test runs f in virtual time, as synctest.Test does, with nodes that choose
+// the same in each run. Each call in a test is another sample. That changes the
+// whole process, so t must not be a parallel test.
+func Test(t *testing.T, f func(*testing.T)) {
+	t.Helper()
+	TestWith(t, fmt.Sprint(Seed(t)), f)
+}
+
+// TestWith is Test with a seed in place of the name of the test.
+func TestWith(t *testing.T, seed string, f func(*testing.T)) {
+	t.Helper()
+	t.Setenv(variable, os.Getenv(variable)) // panics in a parallel test
+	defer func(system io.Reader) { cryptorand.Reader = system }(cryptorand.Reader)
+	cryptorand.Reader = &source{stream: rand.NewChaCha8(sha256.Sum256([]byte(seed + os.Getenv(variable))))}
+	// On one processor goroutines take turns. The race detector is there to
+	// try other orders, and shuffles them in any case.
+	if !detectsRaces {
+		defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
+	}
+	synctest.Test(t, f)
+}
+
+// draws has the number of seeds that each running test has drawn.
+var draws = struct {
+	sync.Mutex
+	by map[*testing.T]int
+}{by: make(map[*testing.T]int)}
+
+// Seed returns the next seed of a test. If the test fails, it logs the command
+// that gives the same seeds.
+func Seed(t *testing.T) uint64 {
+	t.Helper()
+	draws.Lock()
+	defer draws.Unlock()
+	salt := os.Getenv(variable)
+	if draws.by[t]++; draws.by[t] == 1 {
+		t.Cleanup(func() {
+			t.Helper()
+			if t.Failed() {
+				t.Log("replay: " + replay(salt, t.Name()))
+			}
+			draws.Lock()
+			defer draws.Unlock()
+			delete(draws.by, t)
+		})
+	}
+	sum := sha256.Sum256(fmt.Appendf(nil, "%q %q %d", salt, t.Name(), draws.by[t]))
+	return binary.LittleEndian.Uint64(sum[:])
+}
+
+// replay returns the shell command that runs one test again, in the directory
+// of its package.
+func replay(salt, test string) string {
+	pattern := "^" + strings.ReplaceAll(regexp.QuoteMeta(test), "/", "$/^") + "$"
+	return fmt.Sprintf("%s=%s SWIM_TESTS=all go test -count 10 -run %s", variable, quote(salt), quote(pattern))
+}
+
+func quote(text string) string { return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'" }
+
+// source stands in for crypto/rand. Package testing/cryptotest has the same, but
+// only for test binaries, and the fault matrix also runs as a program.
+type source struct {
+	mu     sync.Mutex
+	stream *rand.ChaCha8
+}
+
+func (s *source) Read(p []byte) (int, error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.stream.Read(p)
+}

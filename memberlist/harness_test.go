@@ -20,10 +20,9 @@ import (
 	"sync/atomic"
 	"syscall"
 	"testing"
+	"testing/cryptotest"
 	"testing/synctest"
 	"time"
-
-	"github.com/swim-go/swim/internal/repeatable"
 )
 
 // cluster is a simulated network with its members.
@@ -33,9 +32,11 @@ type cluster struct {
 	members []*member
 }
 
-// simulate runs a test in virtual time.
+// simulate runs a test in virtual time, with nodes that choose the same in each
+// run. The file is also built outside this module, without internal/repeatable.
 func simulate(t *testing.T, test func(*cluster)) {
-	repeatable.Test(t, func(t *testing.T) {
+	cryptotest.SetGlobalRandom(t, 1)
+	synctest.Test(t, func(t *testing.T) {
 		c := &cluster{T: t}
 		defer func() {
 			for _, m := range c.members {

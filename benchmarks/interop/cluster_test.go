@@ -95,15 +95,16 @@ func startOurs(t *testing.T, name string, cfg interop.Config, seeds ...string) *
 	return node
 }
 
-// eventually waits until ok returns true.
+// eventually waits until ok returns true. A node of memberlist can need over a
+// minute to accept a restart: GossipToTheDeadTime, and then PushPullInterval.
 func eventually(t *testing.T, what string, ok func() bool) {
 	t.Helper()
-	for end := time.Now().Add(time.Minute); time.Now().Before(end); time.Sleep(20 * time.Millisecond) {
+	for end := time.Now().Add(2 * time.Minute); time.Now().Before(end); time.Sleep(20 * time.Millisecond) {
 		if ok() {
 			return
 		}
 	}
-	t.Fatalf("not within a minute: %s", what)
+	t.Fatalf("not within two minutes: %s", what)
 }
 
 func state(n *swim.Node, name string) swim.State {

@@ -9,6 +9,7 @@ package memberlist
 
 import (
 	"fmt"
+	"hash/crc32"
 	"io"
 	"log"
 	"net"
@@ -32,10 +33,21 @@ type cluster struct {
 	members []*member
 }
 
-// simulate runs a test in virtual time, with nodes that choose the same in each
-// run. The file is also built outside this module, without internal/repeatable.
+// samples counts the calls of seedNodes in each test, also over -count.
+var samples = make(map[string]int)
+
+// seedNodes makes the choices of nodes follow from SWIM_SEED. These files are also
+// built under other import paths, so they cannot use internal/repeatable.
+func seedNodes(t *testing.T) {
+	samples[t.Name()]++
+	seed := fmt.Sprintf("SWIM_SEED=%q, sample %d", os.Getenv("SWIM_SEED"), samples[t.Name()])
+	t.Log(seed)
+	cryptotest.SetGlobalRandom(t, uint64(crc32.ChecksumIEEE([]byte(t.Name()+seed))))
+}
+
+// simulate runs a test in virtual time.
 func simulate(t *testing.T, test func(*cluster)) {
-	cryptotest.SetGlobalRandom(t, 1)
+	seedNodes(t)
 	synctest.Test(t, func(t *testing.T) {
 		c := &cluster{T: t}
 		defer func() {

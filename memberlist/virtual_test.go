@@ -7,14 +7,14 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
-
-	"github.com/swim-go/swim/internal/repeatable"
 )
 
 // A cluster in a MockNetwork runs in virtual time, also in the tests of programs.
 func TestAClusterInVirtualTime(t *testing.T) {
-	repeatable.Test(t, func(t *testing.T) {
+	seedNodes(t)
+	synctest.Test(t, func(t *testing.T) {
 		var network MockNetwork
 		var members []*Memberlist
 		for i := range 5 {
@@ -81,7 +81,8 @@ func TestAJoinStorm(t *testing.T) {
 
 // storm returns the time until all see all after they have joined at once.
 func storm(t *testing.T) (took time.Duration) {
-	repeatable.Test(t, func(t *testing.T) {
+	seedNodes(t)
+	synctest.Test(t, func(t *testing.T) {
 		var network MockNetwork
 		var members []*Memberlist
 		const count = 48

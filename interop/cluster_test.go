@@ -227,30 +227,32 @@ func TestTheOtherOfTwoVanishes(t *testing.T) {
 
 func TestSnapshotFindsOnlyItsOwnMembers(t *testing.T) {
 	for next, want := range map[string]int{"b": 2, "other": 1} {
-		repeatable.Test(t, func(t *testing.T) {
-			network, path := transport.NewMemoryNetwork(1), filepath.Join(t.TempDir(), "snapshot")
-			run := func(peer string, seeds ...string) int {
-				var nodes []*swim.Node
-				for i, cfg := range []swim.Config{{Name: peer}, {Name: "a", Snapshot: path, Seeds: seeds}} {
-					m, err := network.Listen(fmt.Sprintf("10.0.0.%d:7946", i+1))
-					if err != nil {
-						t.Fatal(err)
+		t.Run(next, func(t *testing.T) {
+			repeatable.Test(t, func(t *testing.T) {
+				network, path := transport.NewMemoryNetwork(1), filepath.Join(t.TempDir(), "snapshot")
+				run := func(peer string, seeds ...string) int {
+					var nodes []*swim.Node
+					for i, cfg := range []swim.Config{{Name: peer}, {Name: "a", Snapshot: path, Seeds: seeds}} {
+						m, err := network.Listen(fmt.Sprintf("10.0.0.%d:7946", i+1))
+						if err != nil {
+							t.Fatal(err)
+						}
+						cfg.Transport = listen(t, m, Config{})
+						node, err := swim.Start(cfg)
+						if err != nil {
+							t.Fatal(err)
+						}
+						defer node.Close()
+						nodes = append(nodes, node)
 					}
-					cfg.Transport = listen(t, m, Config{})
-					node, err := swim.Start(cfg)
-					if err != nil {
-						t.Fatal(err)
-					}
-					defer node.Close()
-					nodes = append(nodes, node)
+					time.Sleep(time.Minute)
+					return len(nodes[0].Members())
 				}
-				time.Sleep(time.Minute)
-				return len(nodes[0].Members())
-			}
-			run("b", "10.0.0.1:7946")
-			if got := run(next); got != want {
-				t.Errorf("%s has %d members, want %d", next, got, want)
-			}
+				run("b", "10.0.0.1:7946")
+				if got := run(next); got != want {
+					t.Errorf("%s has %d members, want %d", next, got, want)
+				}
+			})
 		})
 	}
 }

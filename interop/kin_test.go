@@ -220,25 +220,27 @@ func TestTimingDoesNotFlap(t *testing.T) {
 func TestAProcessIsReplacedInPlace(t *testing.T) {
 	effort.Long(t)
 	for size, most := range map[int]time.Duration{3: 3 * time.Second, 30: 8 * time.Second} {
-		repeatable.Test(t, func(t *testing.T) {
-			c := &troop{T: t, network: transport.NewMemoryNetwork(1)}
-			for i := range size {
-				m, _ := c.listen(i)
-				c.nodes = append(c.nodes, c.start(fmt.Sprint("n", i), listen(t, m, Config{})))
-				defer c.nodes[i].Close()
-			}
-			time.Sleep(15 * time.Second)
-			last := size - 1
-			_ = c.nodes[last].Close()
-			m, _ := c.listen(last)
-			cfg := Config{PlainStreams: true, SuspicionMult: 1000}
-			defer c.start(fmt.Sprint("n", last), listen(t, unmarked{m}, cfg)).Close()
-			time.Sleep(most)
-			for i, log := range c.logs[:last] {
-				if got := log.String(); got != "swim memberlist" {
-					t.Errorf("%d members: n%d changed its timing to those of %q, want swim and memberlist", size, i, got)
+		t.Run(fmt.Sprint(size), func(t *testing.T) {
+			repeatable.Test(t, func(t *testing.T) {
+				c := &troop{T: t, network: transport.NewMemoryNetwork(1)}
+				for i := range size {
+					m, _ := c.listen(i)
+					c.nodes = append(c.nodes, c.start(fmt.Sprint("n", i), listen(t, m, Config{})))
+					defer c.nodes[i].Close()
 				}
-			}
+				time.Sleep(15 * time.Second)
+				last := size - 1
+				_ = c.nodes[last].Close()
+				m, _ := c.listen(last)
+				cfg := Config{PlainStreams: true, SuspicionMult: 1000}
+				defer c.start(fmt.Sprint("n", last), listen(t, unmarked{m}, cfg)).Close()
+				time.Sleep(most)
+				for i, log := range c.logs[:last] {
+					if got := log.String(); got != "swim memberlist" {
+						t.Errorf("%d members: n%d changed its timing to those of %q, want swim and memberlist", size, i, got)
+					}
+				}
+			})
 		})
 	}
 }

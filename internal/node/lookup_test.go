@@ -58,15 +58,17 @@ func TestJoinContactsEachSeedWhenItIsLookedUp(t *testing.T) {
 	useSlowDNS(t)
 	const delay = 800 * time.Millisecond
 	for other, within := range map[string]time.Duration{"10.0.0.1:1": delay / 2, "10.0.0.9:1": 3 * delay / 2} {
-		bubble(t, func(t *testing.T, n network) {
-			n.start("10.0.0.1:1")
-			b := n.start("10.0.0.2:1", func(c *swim.Config) { c.Name = "b" })
-			ctx, cancel := context.WithTimeout(t.Context(), within)
-			defer cancel()
-			if err := b.Join(ctx, "800ms.test.:1", other); err != nil || ctx.Err() != nil {
-				t.Errorf("beside %s: %v, %v", other, err, ctx.Err())
-			}
-			n.pass(time.Minute)
+		t.Run(other, func(t *testing.T) {
+			bubble(t, func(t *testing.T, n network) {
+				n.start("10.0.0.1:1")
+				b := n.start("10.0.0.2:1", func(c *swim.Config) { c.Name = "b" })
+				ctx, cancel := context.WithTimeout(t.Context(), within)
+				defer cancel()
+				if err := b.Join(ctx, "800ms.test.:1", other); err != nil || ctx.Err() != nil {
+					t.Errorf("beside %s: %v, %v", other, err, ctx.Err())
+				}
+				n.pass(time.Minute)
+			})
 		})
 	}
 }

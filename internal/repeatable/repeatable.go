@@ -5,7 +5,8 @@
 //
 // The seed of a test follows from its name and from the variable SWIM_SEED,
 // which selects other samples. The order of timers that are due together, and
-// of the cases of a select statement, remains the choice of the runtime.
+// of the cases of a select statement, remains the choice of the runtime. Code
+// above a node that uses math/rand, as queries do for relays, is not seeded.
 package repeatable
 
 import (
@@ -27,19 +28,19 @@ import (
 const variable = "SWIM_SEED"
 
 // Test runs f in virtual time, as synctest.Test does, with nodes that choose
-// the same in each run. Each call in a test is another sample. That changes the
-// whole process, so t must not be a parallel test.
+// the same in each run. Each call in a test is the next sample, so the cases of
+// a map need sub-tests. t must not be a parallel test: this changes the process.
 func Test(t *testing.T, f func(*testing.T)) {
 	t.Helper()
 	TestWith(t, fmt.Sprint(Seed(t)), f)
 }
 
-// TestWith is Test with a seed in place of the name of the test.
+// TestWith is Test with a seed in place of SWIM_SEED and the name of the test.
 func TestWith(t *testing.T, seed string, f func(*testing.T)) {
 	t.Helper()
 	t.Setenv(variable, os.Getenv(variable)) // panics in a parallel test
 	defer func(system io.Reader) { cryptorand.Reader = system }(cryptorand.Reader)
-	cryptorand.Reader = &source{stream: rand.NewChaCha8(sha256.Sum256([]byte(seed + os.Getenv(variable))))}
+	cryptorand.Reader = &source{stream: rand.NewChaCha8(sha256.Sum256([]byte(seed)))}
 	// On one processor goroutines take turns. The race detector is there to
 	// try other orders, and shuffles them in any case.
 	if !detectsRaces {

@@ -171,29 +171,31 @@ func TestRotationIsTakenUp(t *testing.T) {
 // the rotation, for example, is not locked out by the next step.
 func TestRotationChecksBeforeEachStep(t *testing.T) {
 	for ignored, done := range map[string]string{addKey: "add", useKey: "add use"} {
-		bubble(t, 3, sealed(t), func(t *testing.T, c *cluster) {
-			late := c.statuses[2]
-			late.queries.Handle(keyQuestion, func(ctx context.Context, from swim.Member, payload []byte) ([]byte, error) {
-				plain, err := late.rotation.sealer.Open(nil, payload, boundTo)
-				var r keyRequest
-				if err != nil || json.Unmarshal(plain, &r) != nil {
-					return nil, errors.New("not opened")
+		t.Run(ignored, func(t *testing.T) {
+			bubble(t, 3, sealed(t), func(t *testing.T, c *cluster) {
+				late := c.statuses[2]
+				late.queries.Handle(keyQuestion, func(ctx context.Context, from swim.Member, payload []byte) ([]byte, error) {
+					plain, err := late.rotation.sealer.Open(nil, payload, boundTo)
+					var r keyRequest
+					if err != nil || json.Unmarshal(plain, &r) != nil {
+						return nil, errors.New("not opened")
+					}
+					if r.Step == ignored {
+						return nil, nil
+					}
+					return nil, late.takeStep(r)
+				})
+				steps, problem := c.rotate(0, `{"do":"rotate"}`)
+				if strings.Join(steps, " ") != done || !strings.Contains(problem, "node-2 does not use key") {
+					t.Errorf("%v, %s", steps, problem)
 				}
-				if r.Step == ignored {
-					return nil, nil
+				time.Sleep(time.Minute)
+				for _, node := range c.Nodes {
+					if d := node.Stats().Drops; d.UnknownKey > 0 || len(node.Members()) != 3 {
+						t.Errorf("%s rejected %d messages and knows %v", node.Local().Name, d.UnknownKey, node.Members())
+					}
 				}
-				return nil, late.takeStep(r)
 			})
-			steps, problem := c.rotate(0, `{"do":"rotate"}`)
-			if strings.Join(steps, " ") != done || !strings.Contains(problem, "node-2 does not use key") {
-				t.Errorf("%v, %s", steps, problem)
-			}
-			time.Sleep(time.Minute)
-			for _, node := range c.Nodes {
-				if d := node.Stats().Drops; d.UnknownKey > 0 || len(node.Members()) != 3 {
-					t.Errorf("%s rejected %d messages and knows %v", node.Local().Name, d.UnknownKey, node.Members())
-				}
-			}
 		})
 	}
 }

@@ -19,15 +19,15 @@ var precedence = []struct {
 }{
 	{Alive, Alive, false, false, true, "SWIM 4.2: Alive{i} overrides Alive{j} iff i > j"},
 	{Alive, Suspect, false, false, true, "SWIM 4.2: Alive{i} overrides Suspect{j} iff i > j"},
-	{Alive, Failed, false, false, true, "ours: a refutation above the evidence resurrects; at or below it never does (H1)"},
-	{Alive, Left, false, false, true, "ours: a forged departure can be refuted (H5)"},
+	{Alive, Failed, false, false, true, "ours: a refutation above the evidence resurrects; at or below it never does"},
+	{Alive, Left, false, false, true, "ours: a forged departure can be refuted"},
 	{Suspect, Alive, false, true, true, "SWIM 4.2: Suspect{i} overrides Alive{j} iff i >= j"},
 	{Suspect, Suspect, false, false, true, "SWIM 4.2: Suspect{i} overrides Suspect{j} iff i > j"},
-	{Suspect, Failed, false, false, true, "ours: the evidence is never lowered (H1)"},
+	{Suspect, Failed, false, false, true, "ours: the evidence is never lowered"},
 	{Suspect, Left, false, false, true, "ours: who left is not accused for it"},
 	{Failed, Alive, false, true, true, "SWIM 4.2 says for any i; ours spares who refuted since"},
 	{Failed, Suspect, false, true, true, "SWIM 4.2 says for any i; ours spares who refuted since"},
-	{Failed, Failed, false, false, true, "ours: the evidence is raised (H1)"},
+	{Failed, Failed, false, false, true, "ours: the evidence is raised"},
 	{Failed, Left, false, false, true, "ours: who left did not fail"},
 	{Left, Alive, false, true, true, "ours: a departure stands until the member says otherwise"},
 	{Left, Suspect, false, true, true, "ours: a departure stands until the member says otherwise"},
@@ -143,8 +143,8 @@ func TestAnyOrderEndsInTheSameTable(t *testing.T) {
 	}
 }
 
-// Hazard H1: after a failure at some incarnation, no older update may bring the
-// member back, in whatever order they arrive.
+// After a failure at some incarnation, no older update may bring the member
+// back, in whatever order they arrive.
 func TestNoResurrectionAtOrBelowTheEvidence(t *testing.T) {
 	at := func(s State, incarnation uint32) Member {
 		return Member{Name: "a", Addr: "x", Incarnation: incarnation, State: s}

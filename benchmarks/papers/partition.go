@@ -76,7 +76,7 @@ func printMergers(b *bench, c *halving, mergers []merger) {
 	}
 	limit := fmt.Sprintf("<= %.0f", healAim.Seconds())
 	add("views across, when the network heals", report.Mean(healed), "%", "", "")
-	add("views across, a minute later", report.Mean(alone), "%", "memberlist 0", "hazard H6")
+	add("views across, a minute later", report.Mean(alone), "%", "memberlist 0", "TestHalvesMergeByThemselves")
 	add("runs in which all agree by themselves within a minute", percent(len(unaided), len(mergers)), "%", "100", "aim")
 	if len(unaided) > 0 {
 		add("until all agree, by themselves, mean", report.Mean(unaided)/1e9, "s", "", "")

@@ -24,9 +24,9 @@ func clusterOf(t *testing.T, s *sim.Sim, n int) {
 	}
 }
 
-// H11: two members have the same address, as behind a NAT or after the address
-// was assigned again. The live one must not respond for the other one, or that
-// would never be declared failed.
+// Hazard: two members have the same address, as behind a NAT or after the
+// address was assigned again. The live one must not respond for the other one,
+// or that would never be declared failed.
 func TestH11AnotherAtTheAddress(t *testing.T) {
 	b := newBench(t)
 	b.receive("c", wire.Message{Kind: protocol.Ping, Seq: 1, Target: "b"})
@@ -41,10 +41,10 @@ func TestH11AnotherAtTheAddress(t *testing.T) {
 	b.want("b", wire.Suspect, 0)
 }
 
-// H12: a member receives nothing, but all others receive its packets. It
+// Hazard: a member receives nothing, but all others receive its packets. It
 // suspects one after the other, and each suspicion and refutation is gossiped
 // to all. Its local health limits that, and no other member is declared failed.
-func TestH12HalfDeafMemberMakesNoStorm(t *testing.T) {
+func TestHalfDeafMemberMakesNoStorm(t *testing.T) {
 	const n = 24
 	traffic := func(deaf bool, healthMax int) (packets uint64, worst int) {
 		s := sim.New(3)
@@ -90,11 +90,10 @@ func sentBy(s *sim.Sim) (packets uint64) {
 	return packets
 }
 
-// H12, a variant of this protocol: a correction must not cause another
-// correction if neither side refutes. Two members that have left, or have
-// namesakes, would go on without end, and a network with duplicates would make
-// a storm of it.
-func TestH12AnswersDoNotAnswerEachOther(t *testing.T) {
+// A correction must not cause another correction if neither side refutes. Two
+// members that have left, or have namesakes, would go on without end, and a
+// network with duplicates would make a storm of it.
+func TestCorrectionsDoNotAnswerEachOther(t *testing.T) {
 	for what, set := range map[string]func(s *sim.Sim, a, b *sim.Node){
 		"both left": func(s *sim.Sim, a, b *sim.Node) { s.Leave(a); s.Leave(b) },
 		"both have rivals": func(s *sim.Sim, a, b *sim.Node) {
@@ -134,10 +133,10 @@ func TestH12AnswersDoNotAnswerEachOther(t *testing.T) {
 	}
 }
 
-// H13 is TestLifeguardIndependent: a sync contains no independent suspicion.
-// Here in a cluster: with one accuser, a suspicion takes the same time with and
+// A sync contains no independent suspicion; see TestLifeguardIndependent. Here
+// in a cluster: with one accuser, a suspicion takes the same time with and
 // without syncs.
-func TestH13SyncsConfirmNothing(t *testing.T) {
+func TestSyncsConfirmNothing(t *testing.T) {
 	for _, every := range []time.Duration{0, 100 * time.Millisecond} {
 		s := sim.New(5)
 		s.Params.ProbeInterval, s.Params.ProbeTimeout = time.Hour, time.Second // no probes meanwhile
@@ -165,11 +164,11 @@ func TestH13SyncsConfirmNothing(t *testing.T) {
 	}
 }
 
-// H14: a tombstone that members hand back to each other never ends, and without
-// tombstones an outdated peer brings failed members back. An update about a
-// failure has its age, so all members forget it at the same time and refuse
-// older live updates.
-func TestH14TombstonesEnd(t *testing.T) {
+// Hazard: a tombstone that members hand back to each other never ends, and
+// without tombstones an outdated peer brings failed members back. An update
+// about a failure has its age, so all members forget it at the same time and
+// refuse older live updates.
+func TestTombstonesEnd(t *testing.T) {
 	s := sim.New(2)
 	s.Params.ForgetAfter = 20 * time.Second
 	s.Params.SyncInterval = time.Second // sends all that it can
@@ -220,7 +219,7 @@ func TestH14TombstonesEnd(t *testing.T) {
 	}
 }
 
-// H15: after a pause, timers run before the waiting packets are read, and
+// Hazard: after a pause, timers run before the waiting packets are read, and
 // members that responded become suspect. The node reads first. Here the Machine
 // accepts late responses, and sends one probe, not one for each missed period.
 func TestH15StallAccusesNobody(t *testing.T) {
@@ -251,9 +250,9 @@ func TestH15StallAccusesNobody(t *testing.T) {
 	}
 }
 
-// H16: a departure and a return arrive in the wrong order. The epoch, then the
-// incarnation decides, in any order.
-func TestH16ReorderedLeaveAndJoin(t *testing.T) {
+// Hazard: a departure and a return arrive in the wrong order. The epoch, then
+// the incarnation decides, in any order.
+func TestOrderOfLeaveAndJoinDoesNotMatter(t *testing.T) {
 	left := claim("b", 1, wire.Left, "")
 	back := epoch2(claim("b", 0, wire.Alive, ""))
 	leftAgain := epoch2(claim("b", 1, wire.Left, ""))

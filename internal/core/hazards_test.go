@@ -11,14 +11,14 @@ import (
 	"github.com/swim-go/swim/wire"
 )
 
-// The hazards H1 to H16 are known defects of SWIM implementations. Each has a
-// test that fails without the rule that prevents it. Those from H11 on are in
+// The hazards here are known defects of SWIM implementations. Each has a test
+// that fails without the rule that prevents it. More are in
 // hazards_cluster_test.go.
 
-// H1: a failed member is reported failed again with a higher incarnation, and
-// the update is dropped because the member has failed already. Then an update
-// between the two incarnations brings it back.
-func TestH1EvidenceAgainstTheDeadIsKept(t *testing.T) {
+// Hazard: a failed member is reported failed again with a higher incarnation,
+// and the update is dropped because the member has failed already. Then an
+// update between the two incarnations brings it back.
+func TestLaterFailureOfFailedMemberIsKept(t *testing.T) {
 	for _, gone := range []wire.State{wire.Failed, wire.Left} {
 		b := newBench(t)
 		b.meet("c")
@@ -31,10 +31,10 @@ func TestH1EvidenceAgainstTheDeadIsKept(t *testing.T) {
 	}
 }
 
-// H2: all members regard a live one as failed, at an incarnation that it does
-// not know, ignore it permanently and never tell it why. Here each message from
-// it gets the failure as a response, whatever its own incarnation is.
-func TestH2TheDeadAreToldWhy(t *testing.T) {
+// Hazard: all members regard a live one as failed, at an incarnation that it
+// does not know, ignore it permanently and never tell it why. Here each message
+// from it gets the failure as a response, whatever its own incarnation is.
+func TestFailedMemberIsToldOfItsFailure(t *testing.T) {
 	for _, state := range []wire.State{wire.Suspect, wire.Failed, wire.Left} {
 		for _, own := range []uint32{0, 100, 101} {
 			for kind, send := range map[uint8]wire.Message{
@@ -56,10 +56,10 @@ func TestH2TheDeadAreToldWhy(t *testing.T) {
 	}
 }
 
-// H2, the restart: the process with the next epoch is accepted at incarnation
+// After a restart, the process with the next epoch is accepted at incarnation
 // 0, whatever is known of its predecessor. If its clock was set back, it gets
 // the update about its predecessor and begins a later epoch.
-func TestH2RestartsAreBelieved(t *testing.T) {
+func TestRestartIsAccepted(t *testing.T) {
 	b := newBench(t)
 	b.gossip("c", claim("b", 100, wire.Failed, "c"))
 	next := claim("b", 0, wire.Alive, "")
@@ -76,9 +76,9 @@ func TestH2RestartsAreBelieved(t *testing.T) {
 	}
 }
 
-// H3: the update that an unknown member is suspect or failed is dropped, so it
-// is not gossiped, and an older Alive is accepted later.
-func TestH3ClaimsAboutStrangersAreKept(t *testing.T) {
+// Hazard: the update that an unknown member is suspect or failed is dropped, so
+// it is not gossiped, and an older Alive is accepted later.
+func TestClaimsAboutUnknownMembersAreKept(t *testing.T) {
 	for _, state := range []wire.State{wire.Suspect, wire.Failed, wire.Left} {
 		b := newBench(t)
 		b.meet("c", "d")
@@ -91,10 +91,10 @@ func TestH3ClaimsAboutStrangersAreKept(t *testing.T) {
 	}
 }
 
-// H4: a suspicion with the greatest incarnation cannot be refuted: the next one
-// is 0, and a limit has the same problem. The member begins a new epoch at
+// Hazard: a suspicion with the greatest incarnation cannot be refuted: the next
+// one is 0, and a limit has the same problem. The member begins a new epoch at
 // incarnation 0. An epoch that could not be followed by another is refused.
-func TestH4NothingIsTooLargeToRefute(t *testing.T) {
+func TestGreatestIncarnationCanBeRefuted(t *testing.T) {
 	for _, at := range []uint32{1 << 31, math.MaxUint32 - 1, math.MaxUint32} {
 		accused, observer := newBench(t), newBench(t, func(c *core.Config) { c.Name = "other" })
 		observer.meet("self")
@@ -126,8 +126,8 @@ func TestH4NothingIsTooLargeToRefute(t *testing.T) {
 	}
 }
 
-// H4, without an attack: the member has increased its own incarnation that far.
-func TestH4OwnIncarnationDoesNotOverflow(t *testing.T) {
+// The member itself has increased its incarnation to the greatest one.
+func TestOwnIncarnationDoesNotOverflow(t *testing.T) {
 	b := newBench(t)
 	b.gossip("c", claim("self", 1<<31-2, wire.Suspect, "c"))
 	b.want("self", wire.Alive, 1<<31-1)
@@ -142,9 +142,9 @@ func TestH4OwnIncarnationDoesNotOverflow(t *testing.T) {
 	}
 }
 
-// H5: a forged departure is accepted like any other, but not permanently: the
+// A forged departure is accepted like any other, but not permanently: the
 // member gets it in response to its next message, and refutes it.
-func TestH5ForgedDeparture(t *testing.T) {
+func TestForgedDepartureIsRefuted(t *testing.T) {
 	b := newBench(t)
 	b.meet("c")
 	b.gossip("c", claim("self", 0, wire.Left, "self"))
@@ -165,10 +165,10 @@ func TestH5ForgedDeparture(t *testing.T) {
 	}
 }
 
-// H6: after a partition, each half has declared the other one failed, and the
-// first sync declares all members failed. A failure in a member list only
+// Hazard: after a partition, each half has declared the other one failed, and
+// the first sync declares all members failed. A failure in a member list only
 // counts as a suspicion without an accuser, which the member can refute.
-func TestH6MergingSuspectsFirst(t *testing.T) {
+func TestFailureInListOnlySuspects(t *testing.T) {
 	for _, kind := range []uint8{protocol.Sync, protocol.SyncReply} {
 		b := newBench(t)
 		b.meet("b", "c")
@@ -187,9 +187,9 @@ func TestH6MergingSuspectsFirst(t *testing.T) {
 	}
 }
 
-// H7: a suspicion belongs to the member and not to its incarnation, so its
+// Hazard: a suspicion belongs to the member and not to its incarnation, so its
 // timer declares a member failed that has returned.
-func TestH7SuspicionDiesWithItsIncarnation(t *testing.T) {
+func TestSuspicionEndsWithItsIncarnation(t *testing.T) {
 	// With n = 9 and K = 0 the suspicion takes 12·200 ms·(log2 9 + 5) =
 	// 19.6 s, and one gossip interval and up to 0.4 s more, because c is
 	// the accuser.
@@ -234,9 +234,9 @@ func epoch2(u wire.Update) wire.Update {
 	return u
 }
 
-// H7, for probes: a probe is void if its target has returned with a higher
-// incarnation, restarted or left since.
-func TestH7ProbesJudgeWhomTheyAskedAfter(t *testing.T) {
+// A probe is void if its target has returned with a higher incarnation,
+// restarted or left since.
+func TestProbeOfChangedTargetIsVoid(t *testing.T) {
 	for what, u := range map[string]wire.Update{
 		"refuted":   claim("b", 1, wire.Alive, ""),
 		"restarted": epoch2(claim("b", 0, wire.Alive, "")),
@@ -254,9 +254,9 @@ func TestH7ProbesJudgeWhomTheyAskedAfter(t *testing.T) {
 	}
 }
 
-// H8: the suspicion comes before the relays could respond. Here it waits for
-// them, even if this process was paused and both steps are due at once.
-func TestH8VerdictWaitsForTheRelays(t *testing.T) {
+// Hazard: the suspicion comes before the relays could respond. Here it waits
+// for them, even if this process was paused and both steps are due at once.
+func TestSuspicionWaitsForTheRelays(t *testing.T) {
 	b := newBench(t)
 	b.meet("b", "c", "d")
 	ping := b.next(protocol.Ping)
@@ -275,10 +275,11 @@ func TestH8VerdictWaitsForTheRelays(t *testing.T) {
 	}
 }
 
-// H9: wrong precedence. All nodes reach the same state of a member, that of
-// wire.Supersedes, in whatever order and however often they get the updates.
-// Only verdicts of a member that is failed itself count as suspicions.
-func TestH9OrderDoesNotMatter(t *testing.T) {
+// With a wrong precedence, nodes would disagree. All nodes reach the same state
+// of a member, that of wire.Supersedes, in whatever order and however often
+// they get the updates. Only verdicts of a member that is failed itself count
+// as suspicions.
+func TestOrderOfUpdatesDoesNotMatter(t *testing.T) {
 	for seed := range uint64(300) {
 		rng := rand.New(rand.NewPCG(seed, 0))
 		var claims []wire.Update
@@ -310,10 +311,10 @@ func TestH9OrderDoesNotMatter(t *testing.T) {
 	}
 }
 
-// H10: the refutation comes too late, because the suspicion arrives late by
+// Hazard: the refutation comes too late, because the suspicion arrives late by
 // gossip, or the only refutation is lost. Here each accuser gets a refutation
 // at once, each time.
-func TestH10EveryAccuserIsAnswered(t *testing.T) {
+func TestEveryAccuserIsAnswered(t *testing.T) {
 	b := newBench(t)
 	b.meet("b", "c")
 	for i, test := range []struct {

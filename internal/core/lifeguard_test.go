@@ -184,7 +184,7 @@ func TestLifeguardLateConfirmationFiresAtOnce(t *testing.T) {
 // Lifeguard IV-B: these are no independent suspicions and change nothing: the
 // first accuser again, one that has confirmed before, an update without an
 // accuser or with an older incarnation, and a member list, which is not
-// first-hand (H13).
+// first-hand.
 func TestLifeguardIndependent(t *testing.T) {
 	sync := func(u wire.Update) func(b *bench) {
 		return func(b *bench) {
@@ -280,7 +280,7 @@ func TestLifeguardBuddy(t *testing.T) {
 func TestLifeguardBuddyIsAnsweredAtOnce(t *testing.T) {
 	b := newBench(t)
 	b.meet("b", "c")
-	for range 2 { // again, because the first ack may be lost (H10)
+	for range 2 { // again, because the first ack may be lost
 		b.receive("c", wire.Message{Kind: protocol.Ping, Seq: 1, Target: "self", Updates: []wire.Update{claim("self", 0, wire.Suspect, "b")}})
 		if u := b.only(protocol.Ack).Msg.Updates; len(u) == 0 || u[0] != claim("self", 1, wire.Alive, "") {
 			t.Errorf("the ack carries %+v", u)

@@ -137,7 +137,7 @@ func TestPaper42Overrides(t *testing.T) {
 		{wire.Failed, wire.Suspect, no, yes, yes, "for any i", "who refuted since is spared"},
 		{wire.Alive, wire.Failed, no, no, yes, "never", "a refutation above the evidence brings back"},
 		{wire.Suspect, wire.Failed, no, no, yes, "never", "the same"},
-		{wire.Failed, wire.Failed, no, no, yes, "never", "the evidence is raised (H1)"},
+		{wire.Failed, wire.Failed, no, no, yes, "never", "the evidence is raised"},
 	} {
 		for i, want := range []bool{rule.at4, rule.at5, rule.at6} {
 			b := newBench(t)

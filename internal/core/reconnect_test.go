@@ -11,10 +11,10 @@ import (
 	"github.com/swim-go/swim/wire"
 )
 
-// H6: two halves that have declared each other failed merge as soon as they can
+// Two halves that have declared each other failed merge as soon as they can
 // reach each other, after any time, and no reachable member is declared failed
 // meanwhile.
-func TestH6HalvesMergeByThemselves(t *testing.T) {
+func TestHalvesMergeByThemselves(t *testing.T) {
 	effort.Long(t)
 	for _, apart := range []time.Duration{30 * time.Second, 10 * time.Minute, 50 * time.Minute} {
 		for _, streams := range []bool{true, false} {

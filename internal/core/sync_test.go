@@ -265,7 +265,7 @@ func TestRivalsJoinIsAnswered(t *testing.T) {
 }
 
 // The age of a failure is rounded up. Otherwise a tombstone would get younger
-// each time that it is sent (H14).
+// each time that it is sent.
 func TestAgesAreRoundedUp(t *testing.T) {
 	b := newBench(t)
 	b.until(100 * time.Millisecond)

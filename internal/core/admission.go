@@ -24,11 +24,6 @@ func (m *Machine) admits(u *wire.Update) bool {
 	return false
 }
 
-// sameIdentity reports whether an update has the known identity of the member.
-func (r *row) sameIdentity(u *wire.Update) bool {
-	return r.identity.Epoch == u.Epoch && r.identity.Addr == u.Addr && r.identity.Meta == u.Meta && r.identity.Token == u.Token
-}
-
 // refuseSender sends a Refusal if the sender, or a change of its identity, is
 // not admitted. It returns true if the message needs no further response.
 func (m *Machine) refuseSender(from Path, msg *wire.Message) bool {
@@ -50,7 +45,7 @@ func (m *Machine) refuseSender(from Path, msg *wire.Message) bool {
 	}
 	answer.Payload = []byte(reason[:min(len(reason), max(m.freeBytes(answer)-m.reservedBytes(msg), 0), protocol.MaxReasonBytes)])
 	m.stats.Refusals++
-	m.event(Event{Kind: Refused, After: wire.Member{Name: m.keepName(msg.Sender.Name), Addr: announcedAddr(from, msg)}, Text: reason})
+	m.event(Event{Kind: Refused, After: wire.Member{Name: m.table.keepName(msg.Sender.Name), Addr: announcedAddr(from, msg)}, Text: reason})
 	return asked
 }
 
@@ -85,7 +80,7 @@ func (m *Machine) receiveRefusal(from Path, msg *wire.Message) {
 	reason := string(msg.Payload[:min(len(msg.Payload), protocol.MaxReasonBytes)])
 	i := m.joins.find(msg.Seq, from.Stream)
 	if msg.Seq == 0 || i < 0 {
-		m.event(Event{Kind: Refused, By: m.keepName(msg.Sender.Name), Text: reason})
+		m.event(Event{Kind: Refused, By: m.table.keepName(msg.Sender.Name), Text: reason})
 		return
 	}
 	j := m.joins.pending[i]
@@ -93,7 +88,7 @@ func (m *Machine) receiveRefusal(from Path, msg *wire.Message) {
 		m.stats.MessagesRefused++
 		return
 	}
-	m.endJoin(i, Refused, m.keepName(msg.Sender.Name))
+	m.endJoin(i, Refused, m.table.keepName(msg.Sender.Name))
 	if !j.periodic {
 		m.out.events[len(m.out.events)-1].Text = reason
 	}

@@ -1,7 +1,6 @@
 package core
 
 import (
-	"strings"
 	"time"
 
 	"github.com/swim-go/swim/internal/protocol"
@@ -61,7 +60,7 @@ const cutPeriods = 5
 // that lasted about as long as a suspicion, the other side has reached verdicts
 // while this one only suspects their accusers.
 func (m *Machine) crossedCut(ref wire.Ref, u *wire.Update) bool {
-	if m.lostWithin(u.From, cutPeriods) {
+	if m.table.failedSince(u.From, m.now-cutPeriods*m.ProbeInterval) {
 		return true
 	}
 	if s := m.suspicions.of(ref); s != nil && m.now-s.began >= s.least/2 {
@@ -77,7 +76,7 @@ func (m *Machine) wasMissed(name string) bool {
 		return false
 	}
 	r := &m.table.rows[ref]
-	return r.state == wire.Suspect || m.lostWithin(name, cutPeriods) ||
+	return r.state == wire.Suspect || m.table.failedSince(name, m.now-cutPeriods*m.ProbeInterval) ||
 		r.flags.has(recovered) && m.now-m.table.changed[ref] < cutPeriods*m.ProbeInterval
 }
 
@@ -115,7 +114,7 @@ func (m *Machine) addMember(u *wire.Update, spread bool) {
 		}
 		m.forget(oldest)
 	}
-	m.setState(m.table.add(m.keepIdentity(identityOf(u))), u, heardReason(u.State), spread)
+	m.setState(m.table.add(m.table.keepIdentity(identityOf(u))), u, heardReason(u.State), spread)
 }
 
 // sameClaim reports whether a and b have the same epoch, incarnation and state.
@@ -140,42 +139,20 @@ func (m *Machine) goneSince(u *wire.Update) time.Duration {
 // setState changes the state of another member. There is no other place that
 // does. u may refer to a packet, so setState copies the strings.
 func (m *Machine) setState(ref wire.Ref, u *wire.Update, reason protocol.Reason, spread bool) {
-	r := &m.table.rows[ref]
 	var before wire.Member
-	if protocol.ValidState(r.state) {
+	if protocol.ValidState(m.table.rows[ref].state) {
 		before = m.table.member(ref)
 	}
-	from := m.keepName(u.From)
+	from := m.table.keepName(u.From)
 	by := from
 	if u.State == wire.Alive {
 		by = "" // it is no accuser
 		m.noteWitness(ref, from)
 	}
-	m.table.digest -= r.digest()
-	if identity := identityOf(u); *r.identity != identity {
-		if r.identity.Addr != identity.Addr {
-			r.roundTrip, r.deviation = 0, 0 // the member has moved, perhaps to another site
-		}
-		if r.identity.Addr != identity.Addr || r.identity.Epoch != identity.Epoch {
-			r.flags &^= streamsBlocked | packetsBlocked // perhaps because of that
-		}
-		r.identity, r.refuses = m.keepIdentity(identity), false
-	}
-	if r.state == wire.Failed && protocol.Live(u.State) {
-		r.flags.set(returned, before.Epoch == u.Epoch)
-	}
-	r.flags.set(recovered, r.state == wire.Suspect && u.State == wire.Alive && before.Epoch == u.Epoch)
-	if u.State == wire.Failed {
-		r.flags.set(declared, u.From == m.cfg.Name)
-	}
-	m.table.count(r.state, -1)
-	m.table.count(u.State, +1)
-	r.incarnation, r.state = u.Incarnation, u.State
-	m.table.digest += r.digest()
 	if protocol.Live(u.State) {
-		m.table.noteChange(ref, m.now)
+		m.table.set(ref, u, m.now)
 	} else {
-		m.table.noteChange(ref, m.goneSince(u))
+		m.table.set(ref, u, m.goneSince(u))
 		m.scheduleSweep()
 		m.scheduleReconnect()
 	}
@@ -211,7 +188,7 @@ func (m *Machine) reportChange(ref wire.Ref, before wire.Member, reason protocol
 		if r.private == wire.Failed && after.State == wire.Suspect {
 			shown.State = wire.Failed // a suspicion is no sign of life
 		} else {
-			m.setPrivate(ref, 0)
+			m.table.setPrivate(ref, 0)
 		}
 	}
 	if before == shown {
@@ -246,28 +223,6 @@ func (m *Machine) updateSelector(ref wire.Ref, before, after *wire.Member) {
 	case protocol.Live(before.State) && !protocol.Live(after.State):
 		m.cfg.Selector.Remove(ref)
 	}
-}
-
-func identityOf(u *wire.Update) Identity { return Identity{u.Name, u.Addr, u.Meta, u.Token, u.Epoch} }
-
-// keepIdentity returns a copy of an identity that does not refer to the packet.
-func (m *Machine) keepIdentity(id Identity) *Identity {
-	if m.cfg.Intern != nil {
-		return m.cfg.Intern(id)
-	}
-	return &Identity{
-		Name: strings.Clone(id.Name), Addr: strings.Clone(id.Addr),
-		Meta: strings.Clone(id.Meta), Token: strings.Clone(id.Token), Epoch: id.Epoch,
-	}
-}
-
-// keepName returns a copy of a name that does not refer to the packet. If it is
-// the name of a member, it needs no memory.
-func (m *Machine) keepName(name string) string {
-	if ref, ok := m.table.find(name); ok {
-		return m.table.name(ref)
-	}
-	return strings.Clone(name)
 }
 
 // claim returns the local state of a member as an update.

@@ -48,7 +48,7 @@ type comparison struct {
 	// restarted reports that this node may be unknown to the other one, and
 	// unproven that its address may be forged; see welcomeBack.
 	restarted, unproven bool
-	applied             uint64 // Stats.ClaimsApplied before the rows arrived
+	version             uint64 // of the table before the rows arrived
 	endAt               time.Duration
 }
 
@@ -93,7 +93,7 @@ func (m *Machine) repeatComparison() {
 	forRows := c.seq != c.salt
 	c.seq = 0
 	c.lost++
-	if !m.cfg.Streams || c.unproven || c.lost == maxLost || m.self().state != wire.Alive {
+	if !m.cfg.Streams || c.unproven || c.lost == maxLost || m.table.self().state != wire.Alive {
 		return
 	}
 	switch {
@@ -209,7 +209,7 @@ func (m *Machine) requestRows(differing []byte) {
 		}
 	}
 	msg.Payload = m.selectionPayload(&s, rows)
-	c.applied = m.stats.ClaimsApplied
+	c.version = m.table.version
 	m.stats.Syncs++
 }
 
@@ -262,7 +262,7 @@ func (m *Machine) receiveRows(msg *wire.Message) bool {
 	if !m.listRequested(c.salt, msg.Payload) {
 		m.stats.MessagesInvalid++
 	}
-	progress := m.stats.ClaimsApplied > c.applied || len(m.scratch.rows) > 0
+	progress := m.table.version > c.version || len(m.scratch.rows) > 0
 	if len(m.scratch.rows) > 0 {
 		stream := m.cfg.Streams && c.route != overPackets
 		last := m.newMessage(c.addr, protocol.Sync, stream)
@@ -304,7 +304,7 @@ func (m *Machine) addRows(msg *wire.Message, stream bool) bool {
 		if misfits == maxMisfits {
 			break
 		}
-		if m.unsettled(ref) {
+		if m.table.unsettled(ref) {
 			continue
 		}
 		u := m.claim(ref)
@@ -374,8 +374,7 @@ func (m *Machine) postponeComparison() {
 // findSender notes the member that sent the message. A sender that was no live
 // member before is a newcomer: it is joining and has no other member to ask.
 func (m *Machine) findSender(s *wire.Sender) {
-	ref, ok := m.table.find(s.Name)
-	m.table.sender = ref
+	ref, ok := m.table.findSender(s.Name)
 	if m.in.newcomer = !ok || !m.table.peer(ref) || m.table.rows[ref].identity.Epoch != s.Epoch; !m.in.newcomer {
 		m.in.from = ref
 	}

@@ -12,8 +12,8 @@ import (
 // process of the member, with a later epoch, is not concerned.
 func (m *Machine) Ended(now time.Duration, name string, epoch uint64) {
 	m.begin(now)
-	ref, ok := m.table.find(name)
-	if !ok || !m.table.peer(ref) || !m.table.is(ref, name, epoch) || m.reception.isolated || m.self().state != wire.Alive {
+	ref, ok := m.table.findPeer(name)
+	if !ok || !m.table.is(ref, name, epoch) || m.reception.isolated || m.table.self().state != wire.Alive {
 		return
 	}
 	u := wire.Update{Member: m.table.member(ref), From: m.cfg.Name}
@@ -26,12 +26,12 @@ func (m *Machine) Ended(now time.Duration, name string, epoch uint64) {
 // alone; see solitude.
 func (m *Machine) EndedUnseen(now time.Duration, name string, epoch uint64) {
 	m.begin(now)
-	ref, ok := m.table.find(name)
-	if !ok || !m.table.peer(ref) || !m.table.is(ref, name, epoch) || m.self().state != wire.Alive {
+	ref, ok := m.table.findPeer(name)
+	if !ok || !m.table.is(ref, name, epoch) || m.table.self().state != wire.Alive {
 		return
 	}
-	m.table.rows[ref].refuses = true
-	if m.allRefuse() {
+	m.table.setRefuses(ref, true)
+	if m.table.allRefuse() {
 		m.isolate()
 		m.startSolitude()
 	}
@@ -40,7 +40,7 @@ func (m *Machine) EndedUnseen(now time.Duration, name string, epoch uint64) {
 // Check probes a member now.
 func (m *Machine) Check(now time.Duration, name string, epoch uint64) {
 	m.begin(now)
-	if ref, ok := m.table.find(name); ok && m.table.peer(ref) && m.table.is(ref, name, epoch) && m.self().state == wire.Alive {
+	if ref, ok := m.table.find(name); ok && m.table.peer(ref) && m.table.is(ref, name, epoch) && m.table.self().state == wire.Alive {
 		m.check(ref)
 	}
 }
@@ -48,7 +48,7 @@ func (m *Machine) Check(now time.Duration, name string, epoch uint64) {
 // Accuse suspects a member, because its process has probably ended.
 func (m *Machine) Accuse(now time.Duration, name string, epoch uint64) {
 	m.begin(now)
-	if ref, ok := m.table.find(name); ok && m.table.peer(ref) && m.table.is(ref, name, epoch) && m.self().state == wire.Alive {
+	if ref, ok := m.table.find(name); ok && m.table.peer(ref) && m.table.is(ref, name, epoch) && m.table.self().state == wire.Alive {
 		m.raiseSuspicion(ref)
 	}
 }

@@ -74,7 +74,7 @@ func (m *Machine) present() int {
 	if m.solitude.alone {
 		return m.table.peers()
 	}
-	return m.table.peers() - m.solitude.failed
+	return m.table.peers() - m.table.privatelyFailed
 }
 
 // noticeTries is the number of notices to a member without a response.
@@ -109,15 +109,8 @@ func (m *Machine) Leave(now time.Duration) {
 	if before.State == wire.Left {
 		return
 	}
-	self := m.self()
-	self.incarnation++
-	if self.incarnation >= maxIncarnation {
-		m.startEpoch(before.Epoch + 1)
-	}
-	self.state = wire.Left
-	m.table.noteChange(wire.Self, m.now)
-	m.table.count(wire.Alive, -1)
-	m.table.count(wire.Left, +1)
+	m.advance(m.table.self().identity)
+	m.table.leave(m.now)
 	m.probe.active, m.outage = false, outage{}
 	m.suspicions.clear()
 	m.stopCheck()
@@ -157,7 +150,7 @@ func (m *Machine) advanceDeparture() {
 		wanted = m.table.peers()
 	}
 	for _, ref := range m.pick(wanted, wire.ForGossip, wire.Self) {
-		if skipped && m.unsettled(ref) {
+		if skipped && m.table.unsettled(ref) {
 			continue
 		}
 		if n := m.notice(ref); n != nil && !n.done() && batch > 0 {

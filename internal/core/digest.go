@@ -22,23 +22,26 @@ func (r *row) digest() uint64 {
 	return mix(hash(r.identity.Name, 0) + mix(r.identity.Epoch) + uint64(r.incarnation))
 }
 
-// digest returns the digest of the live members that this node knows, as pings and acks
-// have it. It is never 0 or [protocol.NoView]. Members that this node has declared failed
-// alone are left out until they have responded: a new member does not know them.
-func (m *Machine) digest() uint32 {
-	digest := m.table.digest
-	if m.solitude.failed > 0 {
-		for ref := range m.table.refs() {
-			if m.unsettled(ref) {
-				digest -= m.table.rows[ref].digest()
+// digest returns the digest of the live members, with or without the local
+// one, as pings and acks have it. It is never 0 or [protocol.NoView]. Unsettled
+// members are left out: a new member does not know them.
+func (t *table) digest(withSelf bool) uint32 {
+	sum := t.sum
+	if t.privatelyFailed > 0 {
+		for ref := range t.refs() {
+			if t.unsettled(ref) {
+				sum -= t.rows[ref].digest()
 			}
 		}
 	}
-	if !m.isOut() {
-		digest += m.self().digest()
+	if withSelf {
+		sum += t.self().digest()
 	}
-	return onWire(digest)
+	return onWire(sum)
 }
+
+// digest returns the digest of the live members that this node knows.
+func (m *Machine) digest() uint32 { return m.table.digest(!m.isOut()) }
 
 // onWire shortens a digest, since each ping has one.
 func onWire(digest uint64) uint32 { return max(uint32(digest^digest>>32), protocol.NoView+1) }
@@ -78,7 +81,7 @@ func (m *Machine) compareDigest(with wire.Ref, digest uint32) {
 	if m.cfg.Disseminator.Len() > 0 {
 		after = compareAfterNews
 	}
-	if m.difference.count < after || m.SyncInterval <= 0 || m.now < m.difference.nextAt || m.self().state != wire.Alive {
+	if m.difference.count < after || m.SyncInterval <= 0 || m.now < m.difference.nextAt || m.table.self().state != wire.Alive {
 		return
 	}
 	m.difference.count = 0

@@ -53,11 +53,9 @@ func (m *Machine) blocksPackets(ref wire.Ref) bool {
 // of a probe may be lost by chance, and the next probe of this member may be minutes
 // away. So it is pinged again at once.
 func (m *Machine) notePackets(ref wire.Ref, blocked bool) {
-	r := &m.table.rows[ref]
-	if blocked == r.flags.has(packetsBlocked) || ref == wire.Self {
+	if ref == wire.Self || !m.table.setBlocked(ref, packetsBlocked, blocked) {
 		return
 	}
-	r.flags.set(packetsBlocked, blocked)
 	for i := 0; blocked && i < secondPings && !m.packetsBlocked(); i++ {
 		m.ping(m.newPacket(m.table.addr(ref), protocol.Ping), ref, m.nextSeq())
 	}
@@ -121,15 +119,13 @@ func (m *Machine) noteStreams(s *wire.Sender, from Path) {
 	if !ok || !c.periodic || !m.cfg.Streams {
 		return
 	}
-	r := &m.table.rows[ref]
 	blocked := !from.Stream
 	if blocked {
 		m.stats.StreamsBlocked++
 	}
-	if blocked && !r.flags.has(streamsBlocked) {
+	if m.table.setBlocked(ref, streamsBlocked, blocked) && blocked {
 		m.event(Event{Kind: StreamsBlocked, After: m.table.member(ref)})
 	}
-	r.flags.set(streamsBlocked, blocked)
 	c.periodic = false
 }
 

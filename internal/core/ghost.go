@@ -84,7 +84,7 @@ func (m *Machine) askForgotten(u *wire.Update) {
 	if !protocol.Live(u.State) || !q.allow(u.Addr) {
 		return
 	}
-	id := m.keepIdentity(identityOf(u)) // u refers to the packet
+	id := m.table.keepIdentity(identityOf(u)) // u refers to the packet
 	claim := wire.Update{From: m.cfg.Name, Member: wire.Member{
 		Name: id.Name, Addr: id.Addr, Meta: id.Meta, Token: id.Token, Epoch: id.Epoch, Incarnation: u.Incarnation, State: wire.Suspect,
 	}}

@@ -50,7 +50,7 @@ func (m *Machine) SetBlocked(blocked bool) { m.reception.unable = blocked }
 // failed for long, and then only to its own users; see solitude.
 func (m *Machine) checkIsolation() {
 	peers := m.table.peers()
-	silent := m.silentTooLong(m.silence()) || m.refusedLong() && m.allRefuse()
+	silent := m.silentTooLong(m.silence()) || m.refusedLong() && m.table.allRefuse()
 	cutOff := peers > 0 && (m.solitude.alone || silent)
 	if cutOff {
 		m.isolate()
@@ -91,16 +91,6 @@ func (m *Machine) wasPaused() bool {
 	return last > 0 && m.now-last < m.ProbeInterval
 }
 
-// allRefuse reports whether the ports of all live members refuse connections.
-func (m *Machine) allRefuse() bool {
-	for ref := range m.table.refs() {
-		if m.table.peer(ref) && !m.table.rows[ref].refuses {
-			return false
-		}
-	}
-	return true
-}
-
 // refusalPings is the number of further pings in doubtRefusal, for all members together.
 const refusalPings = 6
 
@@ -126,7 +116,7 @@ func (m *Machine) notePacket(from Path) {
 	}
 	silence := m.now - m.reception.last
 	m.reception.last, m.reception.paused, m.reception.muted, m.reception.from = m.now, 0, 0, m.in.from
-	m.table.rows[m.in.from].refuses = false
+	m.table.setRefuses(m.in.from, false)
 	if m.reception.isolated {
 		m.reception.isolated, m.health.score = false, 0 // probes without a response said nothing about this node
 		m.event(Event{Kind: Reconnected})

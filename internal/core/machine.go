@@ -102,10 +102,7 @@ func New(cfg Config, now time.Duration) *Machine {
 	}
 	m.seq = m.rng.Uint32() % protocol.FirstWatchSeq
 	m.health.max = cfg.HealthMax
-	m.table.names.secret = m.rng.Uint64()
-	m.table.add(m.keepIdentity(Identity{cfg.Name, cfg.Addr, cfg.Meta, cfg.Token, cfg.Epoch}))
-	m.self().state = wire.Alive
-	m.table.count(wire.Alive, +1)
+	m.table = newTable(Identity{cfg.Name, cfg.Addr, cfg.Meta, cfg.Token, cfg.Epoch}, m.rng.Uint64(), cfg.Intern)
 	// A random phase, so that nodes that started together do not probe at
 	// the same time.
 	m.next.probe = now + m.jitter(cfg.ProbeInterval)
@@ -230,7 +227,7 @@ func (m *Machine) Member(name string) (wire.Member, bool) {
 	if !ok {
 		return wire.Member{}, false
 	}
-	return m.view(ref), true
+	return m.table.view(ref), true
 }
 
 // Members returns an iterator over the members in all states, the local one
@@ -241,7 +238,7 @@ func (m *Machine) Members() iter.Seq[wire.Member] {
 			return
 		}
 		for ref := range m.table.refs() {
-			if !yield(m.view(ref)) {
+			if !yield(m.table.view(ref)) {
 				return
 			}
 		}
@@ -260,7 +257,7 @@ func (m *Machine) RoundTrip(name string) (smoothed, deviation time.Duration, ok 
 }
 
 // Len returns the number of live members, including the local one.
-func (m *Machine) Len() int { return m.table.live - m.solitude.failed }
+func (m *Machine) Len() int { return m.table.live - m.table.privatelyFailed }
 
 // Health returns the local health: 0 is good, and HealthMax is the worst.
 func (m *Machine) Health() int { return m.health.score }
@@ -303,8 +300,6 @@ func (m *Machine) begin(now time.Duration) {
 }
 
 func (m *Machine) event(e Event) { m.out.events = append(m.out.events, e) }
-
-func (m *Machine) self() *row { return &m.table.rows[wire.Self] }
 
 func (m *Machine) nextSeq() uint32 {
 	if m.seq++; m.seq >= protocol.FirstWatchSeq {

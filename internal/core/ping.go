@@ -23,8 +23,8 @@ type userPing struct {
 // member itself responds. It returns false if there is no such member.
 func (m *Machine) Ping(now time.Duration, name string) (seq uint32, known bool) {
 	m.begin(now)
-	ref, ok := m.table.find(name)
-	if !ok || !m.table.peer(ref) {
+	ref, ok := m.table.findPeer(name)
+	if !ok {
 		return 0, false
 	}
 	if len(m.pings) >= MaxPings {

@@ -68,29 +68,22 @@ func (m *Machine) delaysRefutation(u *wire.Update) bool {
 		return p.waiting && u.Incarnation <= p.incarnation
 	}
 	if p.waiting { // the same verdict from another member
-		p.incarnation, p.accuser = max(p.incarnation, u.Incarnation), m.keepName(m.in.sender)
+		p.incarnation, p.accuser = max(p.incarnation, u.Incarnation), m.table.keepName(m.in.sender)
 		return true
 	}
 	if m.now < p.excusedUntil || m.lost(u.From) || m.lost(m.in.sender) || !m.startDelay() {
 		return false
 	}
-	p.waiting, p.incarnation, p.accuser = true, u.Incarnation, m.keepName(m.in.sender)
+	p.waiting, p.incarnation, p.accuser = true, u.Incarnation, m.table.keepName(m.in.sender)
 	return true
 }
 
-// lost reports whether this node and a member have lost each other: this node has
-// declared it failed too, and its process had lived on. Then the network was cut
-// between the two, and neither is the problem. If this node waited, the members on
-// its own side would hear of the verdict, and declare it failed as well.
-func (m *Machine) lost(name string) bool { return m.lostWithin(name, returnedPeriods) }
-
-func (m *Machine) lostWithin(name string, periods time.Duration) bool {
-	ref, ok := m.table.find(name)
-	if !ok || ref == wire.Self {
-		return false
-	}
-	r := &m.table.rows[ref]
-	return r.state == wire.Failed || r.flags.has(returned) && m.now-m.table.changed[ref] < periods*m.ProbeInterval
+// lost reports whether this node and a member have lost each other. Then the
+// network was cut between the two, and neither is the problem. If this node
+// waited, the members on its own side would hear of the verdict, and declare it
+// failed as well.
+func (m *Machine) lost(name string) bool {
+	return m.table.failedSince(name, m.now-returnedPeriods*m.ProbeInterval)
 }
 
 // startDelay counts a verdict. It starts the delay of the refutation and returns
@@ -116,7 +109,7 @@ func (m *Machine) withholdRefutation(u *wire.Update) {
 	if u.State == wire.Failed && !p.declared {
 		p.declared, p.declaredAt = true, m.now
 	}
-	p.incarnation, p.accuser = max(p.incarnation, u.Incarnation), m.keepName(m.in.sender)
+	p.incarnation, p.accuser = max(p.incarnation, u.Incarnation), m.table.keepName(m.in.sender)
 	if !p.unreached {
 		p.waiting, p.unreached = true, true
 		m.startCheck("", witnessTries)
@@ -157,7 +150,7 @@ func (m *Machine) admitSuspicion() {
 // because no member reaches it at its announced address. It then describes
 // itself as failed: the others may have forgotten it, and would list it again.
 func (m *Machine) isOut() bool {
-	return m.probation.unreached && m.probation.declared && m.self().state == wire.Alive
+	return m.probation.unreached && m.probation.declared && m.table.self().state == wire.Alive
 }
 
 // extend starts the delay again, because there is still a problem.
@@ -185,14 +178,15 @@ func (m *Machine) endProbation() {
 func (m *Machine) refuteVerdict() {
 	p := &m.probation
 	p.waiting, p.returnAt = false, 0
-	if m.self().state == wire.Left {
+	if m.table.self().state == wire.Left {
 		return
 	}
 	before := m.Local()
 	if p.identity != nil {
 		identity := *p.identity
-		identity.Epoch = m.epoch()
-		m.self().identity, p.identity = m.keepIdentity(identity), nil
+		identity.Epoch = m.table.epoch()
+		m.table.setSelf(m.table.keepIdentity(identity), before.Incarnation)
+		p.identity = nil
 	}
 	m.refuteAbove(p.incarnation, before)
 	if ref, ok := m.table.find(p.accuser); ok && ref != wire.Self {

@@ -227,7 +227,7 @@ func (m *Machine) raiseSuspicion(ref wire.Ref) {
 	if m.reception.isolated {
 		return // the member is not the problem, or not the only one
 	}
-	if m.unsettled(ref) {
+	if m.table.unsettled(ref) {
 		m.keepVerdict(ref)
 		return
 	}
@@ -362,13 +362,13 @@ func (m *Machine) Refused(now time.Duration, seq uint32) {
 	m.failNotice(seq, true)
 	if p := m.pendingProbe(seq); p.active && p.seq == seq && m.table.is(p.ref, p.name, p.epoch) {
 		r := &m.table.rows[p.ref]
-		before := r.refuses
-		r.refuses = !r.flags.has(streamsBlocked) // otherwise its host always does
-		m.outage.refused = m.outage.refused || r.refuses && !before
+		refuses := !r.flags.has(streamsBlocked) // otherwise its host always does
+		m.outage.refused = m.outage.refused || refuses && !r.refuses
+		m.table.setRefuses(p.ref, refuses)
 		m.doubtRefusal(p)
 	}
 	m.unsent(seq)
-	if m.LoneTime > 0 && m.allRefuse() { // the verdict must not wait for a period that has become longer
+	if m.LoneTime > 0 && m.table.allRefuse() { // the verdict must not wait for a period that has become longer
 		m.next.probe = min(m.next.probe, max(m.now, m.reception.last+m.LoneTime))
 	}
 }

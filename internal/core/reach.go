@@ -112,7 +112,7 @@ func (m *Machine) RequestPing(now time.Duration, to string) {
 // event AddressChecked follows.
 func (m *Machine) CheckAddress(now time.Duration, to string) bool {
 	m.begin(now)
-	if m.isProven() || m.self().state == wire.Left {
+	if m.isProven() || m.table.self().state == wire.Left {
 		return false
 	}
 	if m.reach.check.seq == 0 {
@@ -236,7 +236,7 @@ func (m *Machine) receiveCheckNack(msg *wire.Message) bool {
 		return false
 	}
 	c.nacks++
-	c.by, c.source = m.keepName(msg.Sender.Name), string(msg.Payload[:min(len(msg.Payload), protocol.MaxAddrBytes)])
+	c.by, c.source = m.table.keepName(msg.Sender.Name), string(msg.Payload[:min(len(msg.Payload), protocol.MaxAddrBytes)])
 	switch {
 	case c.streamed && c.nacks == 1:
 		c.nextAt = m.now + streamTimeouts*m.ProbeTimeout
@@ -261,7 +261,7 @@ func (m *Machine) noteAddressed(msg *wire.Message) {
 	r := &m.reach
 	r.proven, r.provenAt = true, m.now
 	if r.witness != msg.Sender.Name {
-		r.witness = m.keepName(msg.Sender.Name)
+		r.witness = m.table.keepName(msg.Sender.Name)
 	}
 	if r.check.seq != 0 || r.unreached {
 		r.unreached, r.check = false, addressCheck{}

@@ -12,7 +12,7 @@ import (
 // source of the request may be forged, and the address may be that of a third
 // party, so the ping is not longer than the request.
 func (m *Machine) receiveAddressCheck(from Path, msg *wire.Message) {
-	if len(m.relays.pending) >= maxChecked || m.self().state != wire.Alive {
+	if len(m.relays.pending) >= maxChecked || m.table.self().state != wire.Alive {
 		m.stats.RelaysShed++
 		return
 	}
@@ -25,7 +25,7 @@ func (m *Machine) receiveAddressCheck(from Path, msg *wire.Message) {
 		return
 	}
 	r := relay{
-		asker: from.Addr, limit: m.in.limit, askerSeq: msg.Seq, seq: m.nextSeq(), target: m.keepName(msg.Target), isCheck: true,
+		asker: from.Addr, limit: m.in.limit, askerSeq: msg.Seq, seq: m.nextSeq(), target: m.table.keepName(msg.Target), isCheck: true,
 		began: m.now, nackAt: m.now + m.nackDelay(), endAt: m.now + 2*m.ProbeInterval,
 	}
 	open := m.newPacket

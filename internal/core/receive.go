@@ -18,7 +18,7 @@ func (m *Machine) accept(from Path, msg *wire.Message) bool {
 		return false
 	}
 	if msg.Sender.Name == m.cfg.Name {
-		if msg.Sender.Epoch == m.epoch() {
+		if msg.Sender.Epoch == m.table.epoch() {
 			m.stats.MessagesReflected++
 			if msg.Kind == protocol.Sync { // no other node will respond
 				m.failJoin(from, msg.Seq, "")
@@ -34,7 +34,7 @@ func (m *Machine) accept(from Path, msg *wire.Message) bool {
 			m.stats.MessagesRefused++
 			return false
 		}
-		if msg.Target != m.cfg.Name || *protocol.TargetEpoch(msg) != m.epoch() {
+		if msg.Target != m.cfg.Name || *protocol.TargetEpoch(msg) != m.table.epoch() {
 			m.stats.MessagesMisdirected++
 			return false
 		}
@@ -90,7 +90,7 @@ func (m *Machine) receivePing(from Path, msg *wire.Message) {
 	if view := m.digest(); view != *protocol.ViewDigest(msg) {
 		*protocol.ViewDigest(ack) = view
 	}
-	if m.self().state == wire.Left && !m.in.wrongAboutUs {
+	if m.table.self().state == wire.Left && !m.in.wrongAboutUs {
 		m.addUpdate(ack, m.claim(wire.Self)) // otherwise a member that leaves at the same time would rely on this node
 	}
 	m.addCorrections(ack, &msg.Sender)

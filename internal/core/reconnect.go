@@ -22,7 +22,7 @@ func (m *Machine) reconnectInterval() time.Duration {
 
 // scheduleReconnect schedules the next attempt if there is none.
 func (m *Machine) scheduleReconnect() {
-	if m.next.reconnect == noDeadline && m.ReconnectInterval > 0 && protocol.Live(m.self().state) {
+	if m.next.reconnect == noDeadline && m.ReconnectInterval > 0 && protocol.Live(m.table.self().state) {
 		m.next.reconnect = m.now + m.reconnectInterval()
 	}
 }

@@ -57,8 +57,8 @@ const (
 // payload must not change until the end.
 func (m *Machine) SendReliable(now time.Duration, name string, payload []byte) (seq uint32, known, queued bool) {
 	m.begin(now)
-	ref, ok := m.table.find(name)
-	if !ok || !m.table.peer(ref) {
+	ref, ok := m.table.findPeer(name)
+	if !ok {
 		return 0, false, false
 	}
 	m.makeReliable()

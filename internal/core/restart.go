@@ -22,7 +22,7 @@ func (m *Machine) isRestart(s *wire.Sender) bool {
 // too: that may be with the process that has ended, and would wait for it.
 func (m *Machine) welcomeBack(from Path, msg *wire.Message) {
 	c := &m.comparison
-	if m.self().state != wire.Alive || c.pending(m.now) && c.restarted {
+	if m.table.self().state != wire.Alive || c.pending(m.now) && c.restarted {
 		return
 	}
 	ref, ok := m.table.find(msg.Sender.Name)
@@ -52,7 +52,7 @@ func (m *Machine) welcomeBack(from Path, msg *wire.Message) {
 // left, no member pings its address.
 func (m *Machine) welcomeAgain() {
 	d := m.displaced
-	if !d.restarted || m.comparison.pending(m.now) || m.self().state != wire.Alive {
+	if !d.restarted || m.comparison.pending(m.now) || m.table.self().state != wire.Alive {
 		return
 	}
 	m.comparison = comparison{name: d.name, addr: d.addr, route: d.route, restarted: true, unproven: d.unproven}

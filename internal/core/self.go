@@ -58,12 +58,12 @@ type verdict struct {
 // the node hears of the suspicion first, and refutes that.
 func (m *Machine) noteVerdict(u *wire.Update) {
 	told := &m.verdict
-	if u.State != wire.Failed || m.self().state == wire.Left || u.Epoch != m.epoch() ||
+	if u.State != wire.Failed || m.table.self().state == wire.Left || u.Epoch != m.table.epoch() ||
 		u.Epoch == told.epoch && u.Incarnation <= told.incarnation {
 		return
 	}
 	*told = verdict{u.Epoch, u.Incarnation}
-	m.event(Event{Kind: DeclaredFailed, By: m.keepName(u.From)})
+	m.event(Event{Kind: DeclaredFailed, By: m.table.keepName(u.From)})
 }
 
 // tellVerdict tells a member that it was declared failed in an incarnation. If it
@@ -80,7 +80,7 @@ func (m *Machine) refuteAbove(incarnation uint32, before wire.Member) {
 	if incarnation = max(incarnation, before.Incarnation); incarnation >= maxIncarnation {
 		m.startEpoch(before.Epoch + 1)
 	} else {
-		m.self().incarnation = incarnation + 1
+		m.table.setSelf(m.table.self().identity, incarnation+1)
 	}
 	m.refute(before)
 }
@@ -100,10 +100,9 @@ func (m *Machine) refute(before wire.Member) {
 // startEpoch starts another epoch without a restart, because an update about
 // this process cannot be refuted in the current one.
 func (m *Machine) startEpoch(epoch uint64) {
-	identity := *m.self().identity
+	identity := *m.table.self().identity
 	identity.Epoch = epoch
-	m.self().identity = m.keepIdentity(identity)
-	m.self().incarnation = 0
+	m.table.setSelf(m.table.keepIdentity(identity), 0)
 }
 
 // conflict describes the other processes with the local name.
@@ -173,7 +172,7 @@ func (m *Machine) SetToken(now time.Duration, token string) {
 // old one, perhaps, but not at the new one.
 func (m *Machine) SetAddr(now time.Duration, addr string) {
 	m.begin(now)
-	if m.self().identity.Addr == addr {
+	if m.table.self().identity.Addr == addr {
 		return
 	}
 	m.changeIdentity(func(identity *Identity) { identity.Addr = addr })
@@ -182,7 +181,7 @@ func (m *Machine) SetAddr(now time.Duration, addr string) {
 		m.probation.unreached, m.probation.declared = false, false
 		m.refuteVerdict()
 	}
-	if m.table.peers() > 0 && m.self().state == wire.Alive {
+	if m.table.peers() > 0 && m.table.self().state == wire.Alive {
 		m.startCheck("", checkTries)
 	}
 }
@@ -194,20 +193,24 @@ func (m *Machine) changeIdentity(alter func(*Identity)) {
 	if before.State == wire.Left {
 		return
 	}
-	identity := *m.self().identity
+	identity := *m.table.self().identity
 	if m.probation.identity != nil {
 		identity = *m.probation.identity
 	}
 	alter(&identity)
 	if m.probation.waiting {
-		m.probation.identity = m.keepIdentity(identity)
+		m.probation.identity = m.table.keepIdentity(identity)
 		return
 	}
-	m.self().identity = m.keepIdentity(identity)
-	m.self().incarnation++
-	if m.self().incarnation >= maxIncarnation {
-		m.startEpoch(identity.Epoch + 1)
-	}
+	m.advance(m.table.keepIdentity(identity))
 	m.event(Event{Kind: LocalChanged, Before: before, After: m.Local(), Reason: protocol.Announced})
 	m.disseminate(m.claim(wire.Self))
+}
+
+// advance gives the local member an identity and the next incarnation.
+func (m *Machine) advance(identity *Identity) {
+	m.table.setSelf(identity, m.table.self().incarnation+1)
+	if m.table.self().incarnation >= maxIncarnation {
+		m.startEpoch(identity.Epoch + 1)
+	}
 }

@@ -48,11 +48,9 @@ func (m *Machine) newResponse(from Path, kind uint8) *wire.Message {
 }
 
 func (m *Machine) sender() wire.Sender {
-	self := m.self()
+	self := m.table.self()
 	return wire.Sender{Name: self.identity.Name, Epoch: self.identity.Epoch, Incarnation: self.incarnation}
 }
-
-func (m *Machine) epoch() uint64 { return m.self().identity.Epoch }
 
 // freeBytes returns the space for updates in a packet, which has to be the last
 // one started.

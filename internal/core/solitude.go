@@ -21,9 +21,8 @@ import (
 // respond: most likely their processes have ended. So do all, if the packet comes from
 // a new process.
 type solitude struct {
-	alone  bool
-	failed int           // number of live members that the users see as failed
-	endAt  time.Duration // the time at which the private suspicions end, or 0
+	alone bool
+	endAt time.Duration // the time at which the private suspicions end, or 0
 	// outdated reports that the silence was longer than ForgetAfter. Other
 	// members may have forgotten some that are listed here.
 	outdated bool
@@ -48,30 +47,6 @@ func (s *solitude) deadline() time.Duration {
 	return s.endAt
 }
 
-// view returns a member as the users of this node see it.
-func (m *Machine) view(ref wire.Ref) wire.Member {
-	member := m.table.member(ref)
-	if private := m.table.rows[ref].private; private != 0 {
-		member.State = private
-	}
-	return member
-}
-
-// setPrivate sets the state that the users see, or removes it if it is 0.
-func (m *Machine) setPrivate(ref wire.Ref, s wire.State) {
-	r := &m.table.rows[ref]
-	if r.private == wire.Failed {
-		m.solitude.failed--
-	}
-	if r.private = s; s == wire.Failed {
-		m.solitude.failed++
-	}
-}
-
-// unsettled reports that this node has declared the member failed alone, and has not
-// heard yet whether it lives. Others are not told that it does.
-func (m *Machine) unsettled(ref wire.Ref) bool { return m.table.rows[ref].private == wire.Failed }
-
 // keepVerdict makes the private verdict about a member that of its row, since the member
 // was silent for long and does not respond now either. Others are not told: if they know
 // it, they know better.
@@ -83,9 +58,9 @@ func (m *Machine) keepVerdict(ref wire.Ref) {
 
 // show sets the state that the users see, and reports it.
 func (m *Machine) show(ref wire.Ref, s wire.State, reason protocol.Reason) {
-	before := m.view(ref)
-	m.setPrivate(ref, s)
-	if after := m.view(ref); after.State != before.State {
+	before := m.table.view(ref)
+	m.table.setPrivate(ref, s)
+	if after := m.table.view(ref); after.State != before.State {
 		m.event(Event{Kind: Changed, Before: before, After: after, Reason: reason, By: m.cfg.Name, Private: true})
 	}
 }
@@ -99,7 +74,7 @@ func (m *Machine) startSolitude() {
 	switch {
 	case m.solitude.alone:
 		return
-	case m.allRefuse():
+	case m.table.allRefuse():
 		reason = protocol.PortClosed
 	case m.silence()-m.reception.muted < m.solitudeTime():
 		return
@@ -158,7 +133,7 @@ func (m *Machine) endSolitude() {
 	if m.now < m.solitude.deadline() {
 		return
 	}
-	if (m.solitude.outdated || m.solitude.refused) && m.self().state != wire.Alive {
+	if (m.solitude.outdated || m.solitude.refused) && m.table.self().state != wire.Alive {
 		m.solitude.endAt = 0 // the verdicts stay
 		return
 	}

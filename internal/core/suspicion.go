@@ -82,7 +82,7 @@ func (s *suspicion) timeout() time.Duration {
 }
 
 func (m *Machine) startSuspicion(ref wire.Ref, accuser string) {
-	if !protocol.Live(m.self().state) {
+	if !protocol.Live(m.table.self().state) {
 		return // a node that has left declares no member failed
 	}
 	s := m.suspicions.add(ref)
@@ -163,7 +163,7 @@ func (m *Machine) confirm(ref wire.Ref, accuser string) {
 		m.stats.ClaimsStale++
 		return
 	}
-	accuser = m.keepName(accuser)
+	accuser = m.table.keepName(accuser)
 	if accuser == m.cfg.Name {
 		s.grace = 0
 	}

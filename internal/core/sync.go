@@ -90,14 +90,14 @@ func (m *Machine) receiveSyncReply(from Path, msg *wire.Message) {
 		m.sendSync(j)
 		return
 	}
-	m.endJoin(i, Synced, m.keepName(msg.Sender.Name))
+	m.endJoin(i, Synced, m.table.keepName(msg.Sender.Name))
 }
 
 func (m *Machine) addTable(msg *wire.Message) {
 	msg.Updates = slices.Grow(msg.Updates, m.table.size())
 	msg.Updates = append(msg.Updates, m.claim(wire.Self))
 	for ref := range m.table.refs() {
-		if !m.unsettled(ref) {
+		if !m.table.unsettled(ref) {
 			msg.Updates = append(msg.Updates, m.claim(ref))
 		}
 	}
@@ -109,7 +109,7 @@ func (m *Machine) addPage(msg *wire.Message, cursor uint32) uint32 {
 	room := m.freeBytes(msg)
 	for i := uint64(cursor); i < uint64(len(m.table.rows)); i++ {
 		ref := wire.Ref(i)
-		if !m.table.known(ref) || m.unsettled(ref) {
+		if !m.table.known(ref) || m.table.unsettled(ref) {
 			continue
 		}
 		u := m.claim(ref)
@@ -136,7 +136,7 @@ func (m *Machine) receiveVisit(from Path, msg *wire.Message) {
 		answer := m.newResponse(from, protocol.Refusal)
 		answer.Seq, answer.Payload = msg.Seq, []byte(reason[:min(len(reason), protocol.MaxReasonBytes)])
 		m.stats.Refusals++
-		m.event(Event{Kind: Refused, After: wire.Member{Name: m.keepName(msg.Sender.Name), Addr: announcedAddr(from, msg)}, Text: reason})
+		m.event(Event{Kind: Refused, After: wire.Member{Name: m.table.keepName(msg.Sender.Name), Addr: announcedAddr(from, msg)}, Text: reason})
 		return
 	}
 	m.stats.SyncsAnswered++

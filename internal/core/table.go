@@ -3,58 +3,21 @@ package core
 import (
 	"iter"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/wire"
 )
 
-// row is the state of one member in 24 bytes. A simulation has up to 4*10^8 of
-// them, so rarely used data is elsewhere: the suspicion in Machine.suspicions, the
-// time of the last change in table.changed, and the name, address and metadata in a
-// shared Identity.
-type row struct {
-	identity    *Identity // nil if the row is free
-	incarnation uint32
-	roundTrip   uint32 // in µs, 0 if unknown
-	deviation   uint32
-	state       wire.State
-	refuses     bool // its port refused the last stream, and no packet came since
-	flags       flags
-	private     wire.State // for the users of this node alone, 0 if it is the same; see solitude
-}
-
-// flags are the properties that few members have.
-type flags uint8
-
-const (
-	// streamsBlocked: the member does not respond over streams.
-	streamsBlocked flags = 1 << iota
-	// packetsBlocked: the member responds over streams, and not to packets.
-	packetsBlocked
-	// returned: it was declared failed before, and its process had lived on.
-	returned
-	// declared: this node itself has declared it failed.
-	declared
-	// recovered: its last change was the refutation of a suspicion.
-	recovered
-)
-
-func (f flags) has(flag flags) bool { return f&flag != 0 }
-
-func (f *flags) set(flag flags, on bool) {
-	if *f &^= flag; on {
-		*f |= flag
-	}
-}
-
 // table holds the rows by Ref. The row wire.Self is the local member, which
-// counts as live until it leaves. Only Machine.setState and Machine.forget
-// change it.
+// counts as live until it leaves. Only its own methods change it, so its counts
+// and its digest always fit its rows.
 type table struct {
-	rows  []row
-	free  []wire.Ref
-	names index
+	rows   []row
+	free   []wire.Ref
+	names  index
+	intern func(Identity) *Identity // Config.Intern
 	// sender is the row that find tries first: several rules look up the sender
 	// of a message. It may be free by now, or belong to another member.
 	sender wire.Ref
@@ -63,8 +26,26 @@ type table struct {
 	changed map[wire.Ref]time.Duration
 	live    int
 	dead    int
-	digest  uint64 // sum over the live members except the local one
+	// privatelyFailed is the number of live members that are unsettled.
+	privatelyFailed int
+	sum             uint64 // of the digests of the rows, except the local one
+	version         uint64 // grows with each call of set
 }
+
+// newTable returns a table with the local member alone. secret keys the hashes
+// of the names.
+func newTable(self Identity, secret uint64, intern func(Identity) *Identity) table {
+	t := table{names: index{secret: secret}, intern: intern, live: 1}
+	t.add(t.keepIdentity(self))
+	t.rows[wire.Self].state = wire.Alive
+	return t
+}
+
+// self returns the row of the local member.
+func (t *table) self() *row { return &t.rows[wire.Self] }
+
+// epoch returns the epoch of the local member.
+func (t *table) epoch() uint64 { return t.self().identity.Epoch }
 
 // find returns the Ref of the member with that name.
 func (t *table) find(name string) (wire.Ref, bool) {
@@ -75,6 +56,18 @@ func (t *table) find(name string) (wire.Ref, bool) {
 		return wire.Self, true
 	}
 	return t.names.find(name, t.rows)
+}
+
+// findSender is find for the sender of a message.
+func (t *table) findSender(name string) (ref wire.Ref, ok bool) {
+	t.sender, ok = t.find(name)
+	return t.sender, ok
+}
+
+// findPeer is find for a live member other than the local one.
+func (t *table) findPeer(name string) (wire.Ref, bool) {
+	ref, ok := t.find(name)
+	return ref, ok && t.peer(ref)
 }
 
 // known reports whether ref refers to a member in any state.
@@ -101,6 +94,40 @@ func (t *table) member(ref wire.Ref) wire.Member {
 		Name: r.identity.Name, Addr: r.identity.Addr, Meta: r.identity.Meta, Token: r.identity.Token, Epoch: r.identity.Epoch,
 		Incarnation: r.incarnation, State: r.state,
 	}
+}
+
+// view returns a member as the users of this node see it.
+func (t *table) view(ref wire.Ref) wire.Member {
+	member := t.member(ref)
+	if private := t.rows[ref].private; private != 0 {
+		member.State = private
+	}
+	return member
+}
+
+// unsettled reports that this node has declared the member failed alone, and
+// has not heard yet whether it lives. Others are not told that it does.
+func (t *table) unsettled(ref wire.Ref) bool { return t.rows[ref].private == wire.Failed }
+
+// failedSince reports whether another member is failed, or was after a time and
+// its process had lived on.
+func (t *table) failedSince(name string, since time.Duration) bool {
+	ref, ok := t.find(name)
+	if !ok || ref == wire.Self {
+		return false
+	}
+	r := &t.rows[ref]
+	return r.state == wire.Failed || r.flags.has(returned) && t.changed[ref] > since
+}
+
+// allRefuse reports whether the ports of all live members refuse connections.
+func (t *table) allRefuse() bool {
+	for ref := range t.refs() {
+		if t.peer(ref) && !t.rows[ref].refuses {
+			return false
+		}
+	}
+	return true
 }
 
 func (t *table) name(ref wire.Ref) string { return t.rows[ref].identity.Name }
@@ -138,6 +165,70 @@ func (t *table) add(identity *Identity) wire.Ref {
 func (t *table) reserve(n int) {
 	t.rows = slices.Grow(t.rows, n)
 	t.names.reserve(n, t.rows)
+}
+
+// set makes the row of another member equal to an update, which may refer to a
+// packet. at is the time of the change. Only Machine.setState calls it.
+func (t *table) set(ref wire.Ref, u *wire.Update, at time.Duration) {
+	r := &t.rows[ref]
+	sameProcess := r.identity.Epoch == u.Epoch
+	t.sum -= r.digest()
+	if identity := identityOf(u); *r.identity != identity {
+		if r.identity.Addr != identity.Addr {
+			r.roundTrip, r.deviation = 0, 0 // the member has moved, perhaps to another site
+		}
+		if r.identity.Addr != identity.Addr || !sameProcess {
+			r.flags &^= streamsBlocked | packetsBlocked // perhaps because of that
+		}
+		r.identity, r.refuses = t.keepIdentity(identity), false
+	}
+	if r.state == wire.Failed && protocol.Live(u.State) {
+		r.flags.set(returned, sameProcess)
+	}
+	r.flags.set(recovered, r.state == wire.Suspect && u.State == wire.Alive && sameProcess)
+	if u.State == wire.Failed {
+		r.flags.set(declared, u.From == t.name(wire.Self))
+	}
+	t.count(r.state, -1)
+	t.count(u.State, +1)
+	r.incarnation, r.state = u.Incarnation, u.State
+	t.sum += r.digest()
+	t.noteChange(ref, at)
+	t.version++
+}
+
+// setSelf sets the identity and the incarnation of the local member.
+func (t *table) setSelf(identity *Identity, incarnation uint32) {
+	t.rows[wire.Self].identity, t.rows[wire.Self].incarnation = identity, incarnation
+}
+
+// leave sets the state of the local member to Left.
+func (t *table) leave(now time.Duration) {
+	t.rows[wire.Self].state = wire.Left
+	t.noteChange(wire.Self, now)
+	t.count(wire.Alive, -1)
+	t.count(wire.Left, +1)
+}
+
+// setPrivate sets the state that the users see, or removes it if it is 0.
+func (t *table) setPrivate(ref wire.Ref, s wire.State) {
+	if t.unsettled(ref) {
+		t.privatelyFailed--
+	}
+	if t.rows[ref].private = s; s == wire.Failed {
+		t.privatelyFailed++
+	}
+}
+
+// setRefuses records whether the port of a member refuses connections.
+func (t *table) setRefuses(ref wire.Ref, refuses bool) { t.rows[ref].refuses = refuses }
+
+// setBlocked records whether a member's streams or packets are blocked, and
+// reports whether that is a change.
+func (t *table) setBlocked(ref wire.Ref, path flags, blocked bool) bool {
+	changed := t.rows[ref].flags.has(path) != blocked
+	t.rows[ref].flags.set(path, blocked)
+	return changed
 }
 
 // noteChange records the time of a change of a member, if it is needed.
@@ -201,4 +292,24 @@ func (t *table) refs() iter.Seq[wire.Ref] {
 			}
 		}
 	}
+}
+
+// keepIdentity returns a copy of an identity that does not refer to the packet.
+func (t *table) keepIdentity(id Identity) *Identity {
+	if t.intern != nil {
+		return t.intern(id)
+	}
+	return &Identity{
+		Name: strings.Clone(id.Name), Addr: strings.Clone(id.Addr),
+		Meta: strings.Clone(id.Meta), Token: strings.Clone(id.Token), Epoch: id.Epoch,
+	}
+}
+
+// keepName returns a copy of a name that does not refer to the packet. If it is
+// the name of a member, it needs no memory.
+func (t *table) keepName(name string) string {
+	if ref, ok := t.find(name); ok {
+		return t.name(ref)
+	}
+	return strings.Clone(name)
 }

@@ -22,23 +22,6 @@ func (h *health) scale(d time.Duration) time.Duration {
 	return d * time.Duration(h.score+1)
 }
 
-// Each row has a smoothed round-trip time and its mean deviation, as in TCP
-// (RFC 6298). A member that usually responds within a millisecond gets a
-// shorter timeout.
-
-// observe records the round-trip time of a direct probe. Each probe has its own
-// Seq, so a response cannot be counted for another one.
-func (r *row) observe(d time.Duration) {
-	sample := uint32(min(max(d/time.Microsecond, 1), 1<<30))
-	if r.roundTrip == 0 {
-		r.roundTrip, r.deviation = sample, sample/2
-		return
-	}
-	off := max(r.roundTrip, sample) - min(r.roundTrip, sample)
-	r.deviation += off/4 - r.deviation/4
-	r.roundTrip += sample/8 - r.roundTrip/8
-}
-
 // probeTimeout returns the time after which a probe of ref is repeated through
 // relays. A short timeout costs a few packets but raises no suspicion, since
 // the member and the relays have another ProbeTimeout to respond. The minimum

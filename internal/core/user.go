@@ -9,8 +9,8 @@ import (
 )
 
 func (m *Machine) receiveUser(from Path, msg *wire.Message) {
-	ref, ok := m.table.find(msg.Sender.Name)
-	if !ok || !m.table.peer(ref) {
+	ref, ok := m.table.findPeer(msg.Sender.Name)
+	if !ok {
 		m.stats.MessagesRefused++
 		return
 	}
@@ -31,8 +31,8 @@ func (m *Machine) receiveUser(from Path, msg *wire.Message) {
 // false if no live member has that name.
 func (m *Machine) Send(now time.Duration, name string, payload []byte) bool {
 	m.begin(now)
-	ref, ok := m.table.find(name)
-	if !ok || !m.table.peer(ref) {
+	ref, ok := m.table.findPeer(name)
+	if !ok {
 		return false
 	}
 	msg := m.newPacket(m.table.addr(ref), protocol.User)
@@ -101,8 +101,8 @@ func (m *Machine) startStateExchange() {
 // state. The node replaces the state in it by that of the local user. Only
 // known, live processes get a response.
 func (m *Machine) receiveUserState(from Path, msg *wire.Message) {
-	ref, ok := m.table.find(msg.Sender.Name)
-	if !ok || !m.table.peer(ref) || m.table.rows[ref].identity.Epoch != msg.Sender.Epoch || len(msg.Payload) > m.cfg.MaxStateBytes {
+	ref, ok := m.table.findPeer(msg.Sender.Name)
+	if !ok || m.table.rows[ref].identity.Epoch != msg.Sender.Epoch || len(msg.Payload) > m.cfg.MaxStateBytes {
 		m.stats.MessagesRefused++
 		return
 	}

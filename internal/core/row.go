@@ -1,0 +1,74 @@
+package core
+
+import (
+	"time"
+
+	"github.com/swim-go/swim/wire"
+)
+
+// row is the state of one member in 24 bytes. A simulation has up to 4*10^8 of
+// them, so rarely used data is elsewhere: the suspicion in Machine.suspicions,
+// the time of the last change in table.changed, and the name, address and
+// metadata in a shared Identity.
+type row struct {
+	identity    *Identity // nil if the row is free
+	incarnation uint32
+	roundTrip   uint32 // in µs, 0 if unknown
+	deviation   uint32
+	state       wire.State
+	refuses     bool // its port refused the last stream, and no packet came since
+	flags       flags
+	private     wire.State // for the users of this node alone, 0 if it is the same; see solitude
+}
+
+// flags are the properties that few members have.
+type flags uint8
+
+const (
+	// streamsBlocked: the member does not respond over streams.
+	streamsBlocked flags = 1 << iota
+	// packetsBlocked: the member responds over streams, and not to packets.
+	packetsBlocked
+	// returned: it was declared failed before, and its process had lived on.
+	returned
+	// declared: this node itself has declared it failed.
+	declared
+	// recovered: its last change was the refutation of a suspicion.
+	recovered
+)
+
+func (f flags) has(flag flags) bool { return f&flag != 0 }
+
+func (f *flags) set(flag flags, on bool) {
+	if *f &^= flag; on {
+		*f |= flag
+	}
+}
+
+// Identity is the part of a member that rarely changes. It is immutable, so
+// snapshots and Machines can share it.
+type Identity struct {
+	Name, Addr, Meta, Token string
+	Epoch                   uint64
+}
+
+func identityOf(u *wire.Update) Identity { return Identity{u.Name, u.Addr, u.Meta, u.Token, u.Epoch} }
+
+// sameIdentity reports whether an update has the known identity of the member.
+func (r *row) sameIdentity(u *wire.Update) bool {
+	return r.identity.Epoch == u.Epoch && r.identity.Addr == u.Addr && r.identity.Meta == u.Meta && r.identity.Token == u.Token
+}
+
+// observe records the round-trip time of a direct probe in a smoothed time and
+// its mean deviation, as in TCP (RFC 6298). Each probe has its own Seq, so a
+// response cannot be counted for another one.
+func (r *row) observe(d time.Duration) {
+	sample := uint32(min(max(d/time.Microsecond, 1), 1<<30))
+	if r.roundTrip == 0 {
+		r.roundTrip, r.deviation = sample, sample/2
+		return
+	}
+	off := max(r.roundTrip, sample) - min(r.roundTrip, sample)
+	r.deviation += off/4 - r.deviation/4
+	r.roundTrip += sample/8 - r.roundTrip/8
+}

@@ -13,7 +13,7 @@ import (
 func (m *Machine) Ended(now time.Duration, name string, epoch uint64) {
 	m.begin(now)
 	ref, ok := m.table.findPeer(name)
-	if !ok || !m.table.is(ref, name, epoch) || m.reception.isolated || m.table.self().state != wire.Alive {
+	if !ok || !m.table.is(ref, name, epoch) || m.health.Isolated() || m.table.self().state != wire.Alive {
 		return
 	}
 	u := wire.Update{Member: m.table.member(ref), From: m.cfg.Name}

@@ -100,6 +100,10 @@ const (
 // by many seconds.
 const noticeInterval = time.Second
 
+// refusalShare is ProbeTimeout divided by the time for which a round waits for
+// further results after a port has refused a notice.
+const refusalShare = 4
+
 // Leave announces the departure of the local member. From now on the Machine
 // probes no members and suspects none, but it responds and gossips until the
 // process ends.
@@ -190,7 +194,7 @@ func (m *Machine) sendNotice(ref wire.Ref, n *notice) {
 	} else {
 		m.piggyback(msg) // updates from others, some of which may leave at the same time
 	}
-	if !m.cfg.Streams || n.dialed || m.departure.rounds == 0 && !m.packetsBlocked() {
+	if !m.cfg.Streams || n.dialed || m.departure.rounds == 0 && !m.health.PacketsBlocked() {
 		return
 	}
 	n.dialed = true
@@ -253,7 +257,7 @@ func (m *Machine) failNotice(seq uint32, refused bool) {
 	// stream will show that.
 	d.notices[i].dialed, d.notices[i].refused = refused, refused
 	if refused { // go on when the other results of this round are there, too
-		d.retryAt = min(d.retryAt, m.now+m.ProbeTimeout/lateShare)
+		d.retryAt = min(d.retryAt, m.now+m.ProbeTimeout/refusalShare)
 	}
 }
 

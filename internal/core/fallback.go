@@ -6,8 +6,8 @@ import (
 )
 
 // A firewall may drop packets and let streams pass. A probe finds that out: it
-// pings over a stream if there is no response to a packet. While packetsBlocked is
-// true, gossip, last calls and departures go over streams as well. They are pings
+// pings over a stream if there is no response to a packet. While packets are
+// blocked, gossip, last calls and departures go over streams as well. They are pings
 // there, so that each ack brings news back. Every probe still begins with a packet,
 // and the first packet that arrives ends this state.
 //
@@ -37,16 +37,9 @@ func (m *Machine) routeTo(ref wire.Ref) route {
 	return anyRoute
 }
 
-// blockedAfter is the number of probes in a row that were answered over a stream
-// alone, after which packets count as blocked.
-const blockedAfter = 2
-
-// packetsBlocked reports whether streams reach this node, but no packets.
-func (m *Machine) packetsBlocked() bool { return m.reception.streamAcks >= blockedAfter }
-
 // blocksPackets reports whether streams reach a member, but no packets.
 func (m *Machine) blocksPackets(ref wire.Ref) bool {
-	return m.cfg.Streams && (m.packetsBlocked() || m.table.rows[ref].flags.has(packetsBlocked))
+	return m.cfg.Streams && (m.health.PacketsBlocked() || m.table.rows[ref].flags.has(packetsBlocked))
 }
 
 // notePackets notes that a member responds over streams, or to packets. The packets
@@ -56,7 +49,7 @@ func (m *Machine) notePackets(ref wire.Ref, blocked bool) {
 	if ref == wire.Self || !m.table.setBlocked(ref, packetsBlocked, blocked) {
 		return
 	}
-	for i := 0; blocked && i < secondPings && !m.packetsBlocked(); i++ {
+	for i := 0; blocked && i < secondPings && !m.health.PacketsBlocked(); i++ {
 		m.ping(m.newPacket(m.table.addr(ref), protocol.Ping), ref, m.nextSeq())
 	}
 }
@@ -70,7 +63,7 @@ const reportAfter = 5
 
 // countStreamAck counts a probe that was answered over a stream alone.
 func (m *Machine) countStreamAck() {
-	if m.reception.streamAcks++; m.reception.streamAcks == reportAfter {
+	if m.health.NoteStreamAck() == reportAfter {
 		m.event(Event{Kind: PacketsBlocked})
 	}
 }
@@ -102,13 +95,13 @@ func (m *Machine) sendUpdate(to wire.Ref, u wire.Update) {
 // machine or that of the member is busy, and each TLS handshake would make that
 // worse.
 func (m *Machine) triesStreams() bool {
-	return m.cfg.Streams && (!m.cfg.OneWay || m.silence() > m.ProbeInterval)
+	return m.cfg.Streams && (!m.cfg.OneWay || m.health.Silence() > m.ProbeInterval)
 }
 
 // heardDuring reports whether this node received anything during a probe. Then
 // the target is silent, and not this node cut off. Usually a nack shows that.
 func (m *Machine) heardDuring(p *probe, missedNacks int) bool {
-	return missedNacks < p.asked || m.packetsBlocked() && m.reception.last > p.began
+	return missedNacks < p.asked || m.health.PacketsBlocked() && m.health.HeardSince(p.began)
 }
 
 // noteStreams records whether the sender of a Comparison responds over streams. If

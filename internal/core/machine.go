@@ -5,6 +5,7 @@ import (
 	"math/rand/v2"
 	"time"
 
+	"github.com/swim-go/swim/internal/health"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/wire"
 )
@@ -30,12 +31,10 @@ type Machine struct {
 	probe      probe
 	relays     relays
 	suspicions suspicions
-	health     health
+	health     health.Local
 	neighbour  neighbour
-	reception  reception
 	solitude   solitude
 	outage     outage
-	congestion congestion
 	conflict   conflict
 	verdict    verdict
 	probation  probation
@@ -101,7 +100,7 @@ func New(cfg Config, now time.Duration) *Machine {
 		receiver: protocol.NameHash(cfg.Name), neighbour: neighbour{position: protocol.Position(cfg.Name)},
 	}
 	m.seq = m.rng.Uint32() % protocol.FirstWatchSeq
-	m.health.max = cfg.HealthMax
+	m.health = health.New(health.Config{Period: cfg.ProbeInterval, Timeout: cfg.ProbeTimeout, MaxScore: cfg.HealthMax}, now)
 	m.table = newTable(Identity{cfg.Name, cfg.Addr, cfg.Meta, cfg.Token, cfg.Epoch}, m.rng.Uint64(), cfg.Intern)
 	// A random phase, so that nodes that started together do not probe at
 	// the same time.
@@ -140,7 +139,7 @@ func (m *Machine) Receive(now time.Duration, from Path, msg *wire.Message) {
 	}
 	m.findSender(&msg.Sender)
 	restarted := m.isRestart(&msg.Sender)
-	m.notePacket(from)
+	m.noteMessage(from)
 	m.noteAddressed(msg)
 	m.applyClaims(from, msg)
 	if m.refuseSender(from, msg) {
@@ -201,10 +200,6 @@ func (m *Machine) Tick(now time.Duration) {
 	m.retransmit()
 }
 
-// lateShare is ProbeTimeout divided by the delay of a timer that shows that the
-// process was paused.
-const lateShare = 4
-
 // Deadline returns the time at which Tick next has work.
 func (m *Machine) Deadline() time.Duration {
 	return min(m.next.deadline(), m.probe.deadline(), m.outage.deadline(), m.solitude.deadline(),
@@ -260,7 +255,7 @@ func (m *Machine) RoundTrip(name string) (smoothed, deviation time.Duration, ok 
 func (m *Machine) Len() int { return m.table.live - m.table.privatelyFailed }
 
 // Health returns the local health: 0 is good, and HealthMax is the worst.
-func (m *Machine) Health() int { return m.health.score }
+func (m *Machine) Health() int { return m.health.Score() }
 
 // View returns a number that stands for the live members that this node knows.
 // Nodes with the same view have the same number.
@@ -274,27 +269,16 @@ func (m *Machine) Stats() Stats { return m.stats }
 // may be lost, so a last call from before it does not count.
 func (m *Machine) Resumed(now, pause time.Duration) {
 	m.begin(now)
-	m.reception.resumed = m.now
+	m.health.NotePause(pause)
 	if pause >= m.ProbeTimeout {
 		m.probation.excusedUntil = m.now + m.ProbeInterval
 	}
-	m.notePause(pause)
 }
 
 func (m *Machine) begin(now time.Duration) {
 	// A clock that runs backwards would extend all deadlines.
-	before := m.now
 	m.now = max(now, m.now)
-	if due := m.Deadline(); m.now-due >= m.ProbeTimeout/lateShare {
-		m.reception.resumed = m.now
-		m.reception.paused += m.now - max(due, before)
-	}
-	if m.reception.unable {
-		m.reception.muted += m.now - before
-		if m.reception.muted >= m.ProbeTimeout {
-			m.reception.stuck = m.now
-		}
-	}
+	m.health.Advance(m.now, m.Deadline())
 	m.in = input{}
 	m.out.reset()
 }

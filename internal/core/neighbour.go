@@ -26,7 +26,7 @@ type neighbour struct {
 func (m *Machine) nextTarget() (wire.Ref, bool) {
 	nb := &m.neighbour
 	// Where packets are blocked, the probes bring the news too, and have to reach many.
-	if nb.turn = m.cfg.Neighbours && !nb.turn && !m.packetsBlocked(); nb.turn {
+	if nb.turn = m.cfg.Neighbours && !nb.turn && !m.health.PacketsBlocked(); nb.turn {
 		if nb.ref == wire.Self {
 			for ref := range m.table.refs() {
 				m.noteNeighbour(ref)

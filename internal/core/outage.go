@@ -35,6 +35,9 @@ const (
 	maxChecks = 64
 	// checksEach is the number of members that are checked in each period.
 	checksEach = 32
+	// congestedChecks replaces it during a congestion. Failures have to be found
+	// in a cluster that is always overloaded, too.
+	congestedChecks = 3
 )
 
 func (o *outage) deadline() time.Duration {
@@ -58,7 +61,7 @@ func (m *Machine) noteSilence(p *probe, missed int) {
 		// hosts are gone, and it needs the time. If they may just be lost, a
 		// longer outage would raise many more false suspicions.
 		if p.unsent > 0 {
-			lasts = m.patience(lasts)
+			lasts = m.health.Patience(lasts)
 		}
 		m.outage.until = m.now + lasts
 	}
@@ -71,16 +74,16 @@ func (m *Machine) checkMany() {
 	count, refused := checksEach, m.outage.refused
 	m.outage.refused = false
 	switch {
-	case m.solitude.alone, m.reception.unable:
+	case m.solitude.alone, m.health.Mute():
 		return
-	case refused && m.silence() > refusedPeriods*m.ProbeInterval:
+	case refused && m.health.Silence() > refusedPeriods*m.ProbeInterval:
 		count = maxChecks // it may be the last one, and has to try each port to know
-	case m.reception.isolated:
+	case m.health.Isolated():
 		count = min(1+m.table.peers()/8, checksEach)
 	case m.now >= m.outage.until:
 		return
 	}
-	if m.congested() && !refused { // the port of a slow member does not refuse
+	if m.health.Congested() && !refused { // the port of a slow member does not refuse
 		count = min(count, congestedChecks)
 	}
 	for _, ref := range slices.Clone(m.pickResponsive(count, wire.ForGossip, m.probe.ref)) {
@@ -136,7 +139,7 @@ const sampleEach = 256
 
 // pickAmong picks the best n of some members.
 func (m *Machine) pickAmong(sampled, n int, purpose wire.Purpose, except wire.Ref) {
-	heard := m.reception.from
+	heard := m.health.LastSender()
 	m.scratch.picked = m.cfg.Selector.Pick(append(m.scratch.picked[:0], heard), min(sampled, m.table.peers()), purpose, except, m.rng)
 	best := m.scratch.best[:0]
 	for rank := range ranks {

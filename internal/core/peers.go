@@ -37,7 +37,7 @@ func (m *Machine) Peers(dst []wire.Member, n int) []wire.Member {
 }
 
 // PacketsBlocked reports whether streams reach this node, but no packets.
-func (m *Machine) PacketsBlocked() bool { return m.packetsBlocked() }
+func (m *Machine) PacketsBlocked() bool { return m.health.PacketsBlocked() }
 
 // BlocksPackets reports whether streams reach the named member, but no packets.
 func (m *Machine) BlocksPackets(name string) bool {

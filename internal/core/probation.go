@@ -166,7 +166,7 @@ func (m *Machine) endProbation() {
 	if !p.waiting || p.unreached || m.now < p.returnAt {
 		return
 	}
-	if m.now-m.reception.last > healthyPeriods*m.ProbeInterval {
+	if m.now-m.health.LastHeard() > healthyPeriods*m.ProbeInterval {
 		p.extend(m.now)
 		return
 	}

@@ -55,12 +55,12 @@ func (m *Machine) startProbe() {
 	// From now, not from the time at which it was due. After a pause, a
 	// node would otherwise make up for the missed periods with a burst of
 	// probes and suspicions.
-	m.next.probe = m.now + m.patience(m.ProbeInterval)
+	m.next.probe = m.now + m.health.Patience(m.ProbeInterval)
 	if m.probe.active { // the period became shorter, so the target had too little time
 		m.probe.active = false
 		m.stats.ProbesCut++
 	}
-	m.congestion.beginPeriod(m.seq)
+	m.health.NotePeriod(m.seq)
 	m.checkIsolation()
 	m.welcomeAgain()
 	ref, ok := m.nextTarget()
@@ -73,7 +73,7 @@ func (m *Machine) startProbe() {
 	}
 	m.probe = m.newProbe(ref)
 	m.probe.endAt = min(m.next.probe, m.probe.endAt)
-	if m.reception.isolated {
+	if m.health.Isolated() {
 		m.startSolitude()
 	}
 	m.checkMany()
@@ -85,9 +85,9 @@ func (m *Machine) newProbe(ref wire.Ref) probe {
 	p := probe{
 		active: true, ref: ref, name: target.Name, epoch: target.Epoch, incarnation: target.Incarnation,
 		seq: m.nextSeq(), began: m.now, sent: 1, view: m.digest(),
-		relayAt: m.now + m.patience(m.probeTimeout(ref)),
+		relayAt: m.now + m.health.Patience(m.probeTimeout(ref)),
 	}
-	p.endAt = p.relayAt + m.patience(m.ProbeTimeout)
+	p.endAt = p.relayAt + m.health.Patience(m.ProbeTimeout)
 	m.stats.Probes++
 	m.ping(m.newPacket(target.Addr, protocol.Ping), ref, p.seq)
 	return p
@@ -127,12 +127,12 @@ func (m *Machine) probeIndirectly(p *probe) {
 	// After a pause, both steps can be due at the same time. The relays
 	// still get their full time, because a suspicion without a chance to
 	// respond is worthless (H8).
-	p.endAt = max(p.endAt, m.now+m.patience(min(m.ProbeTimeout, m.ProbeInterval-m.ProbeTimeout)))
+	p.endAt = max(p.endAt, m.now+m.health.Patience(min(m.ProbeTimeout, m.ProbeInterval-m.ProbeTimeout)))
 	if p == &m.probe {
 		m.next.probe = max(m.next.probe, p.endAt)
 	}
 	relays := min(m.IndirectProbes, maxIndirect)
-	if m.reception.isolated {
+	if m.health.Isolated() {
 		relays = 0 // see checkMany
 	}
 	for _, ref := range m.pickRelays(relays, p.ref) {
@@ -155,17 +155,17 @@ func (m *Machine) probeIndirectly(p *probe) {
 // failProbe ends a probe without a response.
 func (m *Machine) failProbe(p *probe) {
 	p.active = false
-	if m.reception.stuck > p.began { // its packets may have waited here
+	if m.health.StuckSince(p.began) { // its packets may have waited here
 		m.stats.ProbesUnsent++
-		m.health.degrade()
+		m.health.NoteSlow()
 		return
 	}
 	if p.unsent >= p.sent {
-		if p.unrouted > p.asked || m.silence() > m.ProbeInterval { // or the hosts of the target and all relays are gone
+		if p.unrouted > p.asked || m.health.Silence() > m.ProbeInterval { // or the hosts of the target and all relays are gone
 			m.noteSilence(p, p.asked)
 		}
 		m.stats.ProbesUnsent++
-		m.health.degrade()
+		m.health.NoteSlow()
 		return
 	}
 	if p.crowded && m.blocksPackets(p.ref) {
@@ -211,7 +211,7 @@ func (m *Machine) awaitConnection(p *probe) bool {
 		return false
 	}
 	if p == &m.probe {
-		m.health.degrade()
+		m.health.NoteSlow()
 		check := *p
 		check.late = true
 		p = &check
@@ -224,7 +224,7 @@ func (m *Machine) awaitConnection(p *probe) bool {
 
 // raiseSuspicion suspects a member, or confirms an existing suspicion.
 func (m *Machine) raiseSuspicion(ref wire.Ref) {
-	if m.reception.isolated {
+	if m.health.Isolated() {
 		return // the member is not the problem, or not the only one
 	}
 	if m.table.unsettled(ref) {
@@ -250,7 +250,7 @@ func (m *Machine) raiseSuspicion(ref wire.Ref) {
 func (m *Machine) degradeHealth(missedNacks int, heard bool) {
 	m.stats.NacksMissed += uint64(missedNacks)
 	if !heard {
-		m.health.degrade()
+		m.health.NoteSlow()
 		m.probation.extend(m.now)
 	}
 }
@@ -299,7 +299,7 @@ func (m *Machine) ackProbe(from Path, msg *wire.Message) bool {
 	}
 	p.active = false
 	m.stats.ProbesAcked++
-	m.health.improve()
+	m.health.NoteAck()
 	var took time.Duration
 	switch {
 	case msg.Sender.Name != p.name:
@@ -369,7 +369,7 @@ func (m *Machine) Refused(now time.Duration, seq uint32) {
 	}
 	m.unsent(seq)
 	if m.LoneTime > 0 && m.table.allRefuse() { // the verdict must not wait for a period that has become longer
-		m.next.probe = min(m.next.probe, max(m.now, m.reception.last+m.LoneTime))
+		m.next.probe = min(m.next.probe, max(m.now, m.health.LastHeard()+m.LoneTime))
 	}
 }
 
@@ -414,4 +414,13 @@ func (m *Machine) unsent(seq uint32) {
 	}
 	m.failNotice(seq, false)
 	m.retrySoon(seq)
+}
+
+// noteLate counts a response that no request waits for. One over a stream is no
+// sign of a congestion: it is also late if its packets were lost.
+func (m *Machine) noteLate(from Path, seq uint32) {
+	m.stats.MessagesLate++
+	if !from.Stream {
+		m.health.NoteLate(seq)
+	}
 }

@@ -68,6 +68,9 @@ const (
 	// the announced address proves that it is reached. Each member gets about
 	// one ping in each period.
 	provenPeriods = 1
+	// packetPeriods is the number of periods after a packet in which checks
+	// need no streams.
+	packetPeriods = 2
 	// streamTimeouts times ProbeTimeout is the time that a check waits for a
 	// stream. It leaves time for the first retransmission of TCP.
 	streamTimeouts = 3

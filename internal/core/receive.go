@@ -69,9 +69,6 @@ func (m *Machine) accept(from Path, msg *wire.Message) bool {
 
 // applyClaims applies the updates in a message.
 func (m *Machine) applyClaims(from Path, msg *wire.Message) {
-	if m.reception.blocked { // members may have missed the last call meanwhile
-		m.reception.blocked, m.reception.resumed = false, m.now
-	}
 	isSync := msg.Kind == protocol.Sync || msg.Kind == protocol.SyncReply
 	spread := msg.Kind != protocol.SyncReply || m.isNews(from, msg.Seq)
 	m.in.sender = msg.Sender.Name
@@ -95,7 +92,7 @@ func (m *Machine) receivePing(from Path, msg *wire.Message) {
 	}
 	m.addCorrections(ack, &msg.Sender)
 	if from.Stream { // packets with the news may not reach the sender
-		if !m.wasPaused() && !m.congested() { // otherwise it may just have waited for this node
+		if !m.health.Lagging() { // otherwise it may just have waited for this node
 			m.notePackets(m.in.from, true)
 		}
 		m.listNewer(msg.Updates)

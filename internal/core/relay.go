@@ -166,7 +166,7 @@ func (m *Machine) timedOut(r *relay) bool {
 	if ref, ok := m.table.find(r.target); ok && m.connecting(ref) {
 		return false // it has not got the ping yet
 	}
-	return r.nacked && !r.isCheck && r.began >= m.reception.resumed && r.began < m.reception.last && m.health.score == 0
+	return r.nacked && !r.isCheck && !m.health.PausedSince(r.began) && m.health.HeardSince(r.began) && m.health.Score() == 0
 }
 
 // confirmByRelay confirms an existing suspicion when the relay has timed out.

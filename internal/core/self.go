@@ -90,7 +90,7 @@ func (m *Machine) refuteAbove(incarnation uint32, before wire.Member) {
 func (m *Machine) refute(before wire.Member) {
 	m.in.wrongAboutUs = true
 	m.stats.Refutations++
-	m.health.degrade()
+	m.health.NoteSlow()
 	m.event(Event{Kind: LocalChanged, Before: before, After: m.Local(), Reason: protocol.Refuted})
 	u := m.claim(wire.Self)
 	u.From = m.reach.witness

@@ -223,8 +223,8 @@ func (m *Machine) gossip() {
 		bytes += size
 		full = full && len(msg.Updates) < waiting && size > m.cfg.PacketBytes/2
 	}
-	if full && bytes > 0 && !m.congested() && !m.Guest { // a slow node, or one in a busy network, sends less
-		m.pace.full = m.health.scale(max(m.GossipInterval/quickRounds, time.Duration(bytes)*time.Second/maxGossipRate))
+	if full && bytes > 0 && !m.health.Congested() && !m.Guest { // a slow node, or one in a busy network, sends less
+		m.pace.full = m.health.Scale(max(m.GossipInterval/quickRounds, time.Duration(bytes)*time.Second/maxGossipRate))
 	}
 	m.pace.quick = max(m.pace.quick-1, 0)
 	m.next.gossip = m.gossipAt()

@@ -76,7 +76,7 @@ func (m *Machine) startSolitude() {
 		return
 	case m.table.allRefuse():
 		reason = protocol.PortClosed
-	case m.silence()-m.reception.muted < m.solitudeTime():
+	case m.health.Unanswered() < m.solitudeTime():
 		return
 	}
 	m.solitude.alone, m.solitude.endAt = true, 0
@@ -101,7 +101,7 @@ func (m *Machine) leaveSolitude(silence time.Duration) {
 		m.solitude.alone, m.solitude.endAt = false, m.now+returnPeriods*m.ProbeInterval
 		m.admitVerdict()
 		m.solitude.outdated, m.solitude.refused = silence > m.ForgetAfter, false
-		known := m.table.rows[m.reception.from].private != 0 // a new process says nothing about the others
+		known := m.table.rows[m.health.LastSender()].private != 0 // a new process says nothing about the others
 		for ref := range m.table.refs() {
 			switch r := &m.table.rows[ref]; {
 			case r.private == 0:
@@ -112,8 +112,8 @@ func (m *Machine) leaveSolitude(silence time.Duration) {
 			}
 		}
 	}
-	if m.solitude.endAt != 0 && m.table.rows[m.reception.from].private != 0 {
-		m.show(m.reception.from, 0, protocol.Refuted)
+	if m.solitude.endAt != 0 && m.table.rows[m.health.LastSender()].private != 0 {
+		m.show(m.health.LastSender(), 0, protocol.Refuted)
 	}
 }
 

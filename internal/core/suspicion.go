@@ -185,13 +185,15 @@ func (m *Machine) expireSuspicions() {
 		case m.hold(s):
 		case s.calledAt == 0:
 			m.lastCall(s)
-		case m.reception.last <= s.calledAt:
-			m.reception.blocked = m.reception.blocked || s.relayAsked // without a request, there was no response to miss
+		case !m.health.HeardSince(s.calledAt):
+			if s.relayAsked { // without a request, there was no response to miss
+				m.health.NoteDeaf()
+			}
 			m.postpone(s)
-		case (s.calledAt < m.reception.resumed || s.crowded || m.connecting(s.ref)) && s.paused < maxPaused:
+		case (m.health.PausedSince(s.calledAt) || s.crowded || m.connecting(s.ref)) && s.paused < maxPaused:
 			s.paused++
 			m.postpone(s)
-		case m.table.peers() == 1 && m.reception.from == s.ref && !s.admitted:
+		case m.table.peers() == 1 && m.health.LastSender() == s.ref && !s.admitted:
 			m.postpone(s) // it does not hear this node, but it lives
 		case !s.proven(m.table.live):
 			s.unproven++
@@ -238,8 +240,8 @@ func (m *Machine) lastCall(s *suspicion) {
 	if m.fewWitnesses() {
 		wait = m.ProbeTimeout << min(s.unproven, 1)
 	}
-	if m.reception.blocked { // this may last, and should not flood the network
-		wait = m.health.scale(wait)
+	if m.health.Deaf() { // this may last, and should not flood the network
+		wait = m.health.Scale(wait)
 	}
 	s.calledAt, s.callSeq, s.crowded = m.now, 0, false
 	s.deadline = max(s.deadline, m.now+wait)
@@ -317,4 +319,27 @@ func (m *Machine) refutationRound() time.Duration {
 		return m.GossipInterval
 	}
 	return m.ProbeInterval
+}
+
+const (
+	// manySuspects is the number of suspects from which on they wait.
+	manySuspects = 4
+	// A suspicion waits until it is heldPeriods and heldDelays times the delay
+	// old. Failures have to be found in a cluster that is always overloaded, too.
+	heldPeriods = 10
+	heldDelays  = 25
+)
+
+// hold delays the next step of a suspicion during a congestion, and reports whether
+// it did.
+func (m *Machine) hold(s *suspicion) bool {
+	until, delay := m.health.Congestion()
+	until = min(until, s.began+heldPeriods*m.ProbeInterval+heldDelays*delay)
+	if m.now >= until || len(m.suspicions.heap) < manySuspects || m.table.rows[s.ref].refuses {
+		return false
+	}
+	m.stats.VerdictsPostponed++
+	s.calledAt, s.deadline = 0, until+m.ProbeTimeout+m.jitter(m.refutationTime())
+	m.schedule(s)
+	return true
 }

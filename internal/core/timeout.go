@@ -6,22 +6,6 @@ import (
 	"github.com/swim-go/swim/wire"
 )
 
-// health is Lifeguard's local health multiplier: a counter of the signs that
-// this node itself is slow or badly connected. It then probes more slowly and
-// waits longer.
-type health struct {
-	score int
-	max   int
-}
-
-func (h *health) improve() { h.score = max(h.score-1, 0) }
-func (h *health) degrade() { h.score = min(h.score+1, h.max) }
-
-// scale extends a probe interval or timeout (Lifeguard IV-A).
-func (h *health) scale(d time.Duration) time.Duration {
-	return d * time.Duration(h.score+1)
-}
-
 // probeTimeout returns the time after which a probe of ref is repeated through
 // relays. A short timeout costs a few packets but raises no suspicion, since
 // the member and the relays have another ProbeTimeout to respond. The minimum

@@ -1,0 +1,89 @@
+package health
+
+import (
+	"time"
+
+	"github.com/swim-go/swim/wire"
+)
+
+// congestion keeps an overloaded cluster from making its overload worse.
+//
+// If a thousand nodes share a few processors, responses come late. That looks
+// like an outage, so each node would probe dozens of members in each period,
+// and send a last call to each of a hundred suspects. Responses then come later
+// still, healthy members are declared failed, and the load never falls again.
+//
+// But failed members do not respond late, and do not keep this process from
+// running. After either sign, the node saves all that can wait:
+//
+//   - It probes few members in each period, and waits longer for responses.
+//   - It gossips once in each interval, even if packets are full.
+//   - If it has many suspects, they wait for their last calls.
+type congestion struct {
+	until time.Duration
+	delay time.Duration // of the sign that lasts until then
+	// seqs has the last request number before this period, and the one before
+	// the previous period.
+	seqs [2]uint32
+	// late is the last member that responded late, and lateAt the time of that.
+	late   wire.Ref
+	lateAt time.Duration
+}
+
+const (
+	// A congestion ends congestionPeriods and congestionDelays times its delay
+	// after the last sign. Refutations take several hops, and each is delayed.
+	congestionPeriods = 3
+	congestionDelays  = 8
+	// maxDelayPeriods is the maximum delay, in periods.
+	maxDelayPeriods = 2
+)
+
+// NotePause records that this process did not run for a time that has just
+// ended, although it had work.
+func (h *Local) NotePause(pause time.Duration) {
+	h.resumed = h.now
+	switch {
+	case pause < h.cfg.Timeout/pauseShare:
+	case h.Congested():
+		h.noteCongestion(pause)
+	default: // it may have been stopped once, which delays no response
+		h.noteCongestion(0)
+	}
+}
+
+// NotePeriod records the start of a period, after the request with number seq.
+func (h *Local) NotePeriod(seq uint32) { h.congestion.seqs = [2]uint32{seq, h.congestion.seqs[0]} }
+
+// NoteLate records that the last message responded to the request with number
+// seq, which had ended. Most are second responses to a recent probe, and a
+// single member is also late if it was paused itself. So it takes two members
+// that are late by a period.
+func (h *Local) NoteLate(seq uint32) {
+	c := &h.congestion
+	if seq > c.seqs[1] || h.from == wire.Self {
+		return
+	}
+	if c.late != wire.Self && c.late != h.from && h.now-c.lateAt < h.Patience(h.cfg.Period) {
+		h.noteCongestion(h.cfg.Period)
+	}
+	c.late, c.lateAt = h.from, h.now
+}
+
+// noteCongestion records a sign that responses may be late by delay.
+func (h *Local) noteCongestion(delay time.Duration) {
+	c := &h.congestion
+	delay = min(delay, maxDelayPeriods*h.cfg.Period)
+	if until := h.now + congestionPeriods*h.cfg.Period + congestionDelays*delay; until >= c.until {
+		c.until, c.delay = until, delay
+	}
+}
+
+// Congested reports whether responses may be late because of an overload.
+func (h *Local) Congested() bool { return h.now < h.congestion.until }
+
+// Congestion returns the end of the last congestion, and the time by which
+// responses may be late until then.
+func (h *Local) Congestion() (until, delay time.Duration) {
+	return h.congestion.until, h.congestion.delay
+}

@@ -1,0 +1,175 @@
+// Package health answers one question of the failure detector: can this node
+// trust silence? A node that is slow, paused, cut off or overloaded misses the
+// responses of healthy members. Lifeguard calls that local health.
+//
+// A [Local] takes facts and answers questions. It knows no member list and
+// sends nothing, and as part of the Machine it has no clock.
+package health
+
+import (
+	"time"
+
+	"github.com/swim-go/swim/wire"
+)
+
+// Config has the numbers of the protocol that a Local needs.
+type Config struct {
+	Period   time.Duration // between two probes
+	Timeout  time.Duration // of a probe
+	MaxScore int           // Lifeguard's S
+}
+
+// Local is the local health of a node. Advance and the methods that begin with
+// Note or Set change it. The others only read.
+type Local struct {
+	cfg Config
+	now time.Duration
+
+	// score is Lifeguard's local health multiplier: a counter of the signs that
+	// this node itself is slow or badly connected.
+	score int
+
+	last   time.Duration // time of the last message from another node
+	from   wire.Ref      // its sender, or wire.Self if that was no live member
+	paused time.Duration // time since then in which this process did not run
+	muted  time.Duration // time since then in which it could not send
+
+	resumed time.Duration // end of the last pause, or of the last deafness
+	stuck   time.Duration // see StuckSince
+
+	mute, deaf, isolated bool
+
+	// streamAcks is the number of probes in a row that were only answered over
+	// a stream, without a packet from any node meanwhile.
+	streamAcks int
+
+	congestion congestion
+}
+
+const (
+	// pauseShare is Config.Timeout divided by the delay of a timer that shows
+	// that the process was paused.
+	pauseShare = 4
+	// blockedAfter is the number of streamAcks from which on packets count as
+	// blocked.
+	blockedAfter = 2
+)
+
+// New returns the health of a node that has heard no other one yet.
+func New(cfg Config, now time.Duration) Local { return Local{cfg: cfg, now: now} }
+
+// Advance sets the time, which must not decrease. due is the time at which the
+// node had its next work. If it runs much later, it was paused.
+func (h *Local) Advance(now, due time.Duration) {
+	if now-due >= h.cfg.Timeout/pauseShare {
+		h.resumed = now
+		h.paused += now - max(due, h.now)
+	}
+	if h.mute {
+		if h.muted += now - h.now; h.muted >= h.cfg.Timeout {
+			h.stuck = now
+		}
+	}
+	h.now = now
+}
+
+// NoteMessage records a message from another node. from is wire.Self if that is
+// no live member. It ends an isolation and a deafness.
+func (h *Local) NoteMessage(from wire.Ref, stream bool) {
+	h.last, h.from, h.paused, h.muted = h.now, from, 0, 0
+	if !stream {
+		h.streamAcks = 0
+	}
+	if h.deaf { // the responses to other last calls may be lost too
+		h.deaf, h.resumed = false, h.now
+	}
+	if h.isolated { // probes without a response said nothing about this node
+		h.isolated, h.score = false, 0
+	}
+}
+
+// NoteAck records a successful probe, a sign that this node is not slow.
+func (h *Local) NoteAck() { h.score = max(h.score-1, 0) }
+
+// NoteStreamAck records a probe that only a stream answered, and returns the
+// number of those in a row.
+func (h *Local) NoteStreamAck() int {
+	h.streamAcks++
+	return h.streamAcks
+}
+
+// NoteSlow records a sign that this node is slow or badly connected.
+func (h *Local) NoteSlow() { h.score = min(h.score+1, h.cfg.MaxScore) }
+
+// NoteDeaf records that not even the relay of a last call responded.
+func (h *Local) NoteDeaf() { h.deaf = true }
+
+// SetMute records whether the network refuses the packets of this node.
+func (h *Local) SetMute(mute bool) { h.mute = mute }
+
+// SetIsolated records whether live members should have been heard by now.
+func (h *Local) SetIsolated(isolated bool) { h.isolated = isolated }
+
+// Score returns the local health multiplier: 0 is good, and MaxScore the worst.
+func (h *Local) Score() int { return h.score }
+
+// Mute reports whether the network refuses the packets of this node.
+func (h *Local) Mute() bool { return h.mute }
+
+// Deaf reports whether no message has arrived since NoteDeaf.
+func (h *Local) Deaf() bool { return h.deaf }
+
+// Isolated reports whether no messages arrive although there are live members.
+func (h *Local) Isolated() bool { return h.isolated }
+
+// PacketsBlocked reports whether streams reach this node, but no packets.
+func (h *Local) PacketsBlocked() bool { return h.streamAcks >= blockedAfter }
+
+// LastHeard returns the time of the last message from another node.
+func (h *Local) LastHeard() time.Duration { return h.last }
+
+// LastSender returns the sender of that message, or wire.Self if it was no live
+// member.
+func (h *Local) LastSender() wire.Ref { return h.from }
+
+// HeardSince reports whether a message arrived after t.
+func (h *Local) HeardSince(t time.Duration) bool { return h.last > t }
+
+// PausedSince reports whether this node may have missed messages after t,
+// because it was paused or deaf.
+func (h *Local) PausedSince(t time.Duration) bool { return h.resumed > t }
+
+// StuckSince reports whether its packets may have waited here after t: it was
+// mute, and had not received for a while either. If it does receive, a single
+// member may block its transport, and has to be found.
+func (h *Local) StuckSince(t time.Duration) bool { return h.stuck > t }
+
+// Lagging reports whether others may have waited for this node: it is
+// congested, or was paused or stuck in the last period.
+func (h *Local) Lagging() bool {
+	last := max(h.resumed, h.stuck)
+	return last > 0 && h.now-last < h.cfg.Period || h.Congested()
+}
+
+// Silence returns the time without messages from other nodes. The pauses of
+// this process do not count, because packets may wait in its socket.
+func (h *Local) Silence() time.Duration { return h.now - h.last - h.paused }
+
+// Unanswered returns the part of the Silence in which this node could send.
+func (h *Local) Unanswered() time.Duration { return h.Silence() - h.muted }
+
+// Scale extends a time by the local health multiplier (Lifeguard IV-A).
+func (h *Local) Scale(d time.Duration) time.Duration { return d * time.Duration(h.score+1) }
+
+// Patience extends a probe interval or timeout if this node is slow or
+// congested. An isolated node does not wait longer. That would only delay its
+// return.
+func (h *Local) Patience(d time.Duration) time.Duration {
+	switch {
+	case h.isolated:
+		return d
+	case h.Congested():
+		return h.Scale(d) + h.congestion.delay
+	}
+	return h.Scale(d)
+}

@@ -39,13 +39,13 @@ func (m *Machine) refuseSender(from Path, msg *wire.Message) bool {
 	if from.Stream && msg.Kind != protocol.Sync {
 		return false
 	}
-	answer := m.newResponse(from, protocol.Refusal)
+	answer := m.out.newResponse(from, protocol.Refusal)
 	if msg.Kind == protocol.Sync {
 		answer.Seq = msg.Seq
 	}
-	answer.Payload = []byte(reason[:min(len(reason), max(m.freeBytes(answer)-m.reservedBytes(msg), 0), protocol.MaxReasonBytes)])
+	answer.Payload = []byte(reason[:min(len(reason), max(m.out.freeBytes(answer)-m.reservedBytes(msg), 0), protocol.MaxReasonBytes)])
 	m.stats.Refusals++
-	m.event(Event{Kind: Refused, After: wire.Member{Name: m.table.keepName(msg.Sender.Name), Addr: announcedAddr(from, msg)}, Text: reason})
+	m.out.event(Event{Kind: Refused, After: wire.Member{Name: m.table.keepName(msg.Sender.Name), Addr: announcedAddr(from, msg)}, Text: reason})
 	return asked
 }
 
@@ -63,8 +63,8 @@ func announcedAddr(from Path, msg *wire.Message) string {
 // reservedBytes returns the part of the reply limit that a refusal leaves for
 // the responses after it: an ack, or a nack and an ack.
 func (m *Machine) reservedBytes(msg *wire.Message) int {
-	switch one := m.in.limit.bytes/maxAmplification + len(m.cfg.Name); {
-	case m.in.limit.bytes == 0:
+	switch one := m.out.limit.bytes/maxAmplification + len(m.cfg.Name); {
+	case m.out.limit.bytes == 0:
 		return 0
 	case msg.Kind == protocol.PingReq:
 		return 2 * one
@@ -80,7 +80,7 @@ func (m *Machine) receiveRefusal(from Path, msg *wire.Message) {
 	reason := string(msg.Payload[:min(len(msg.Payload), protocol.MaxReasonBytes)])
 	i := m.joins.find(msg.Seq, from.Stream)
 	if msg.Seq == 0 || i < 0 {
-		m.event(Event{Kind: Refused, By: m.table.keepName(msg.Sender.Name), Text: reason})
+		m.out.event(Event{Kind: Refused, By: m.table.keepName(msg.Sender.Name), Text: reason})
 		return
 	}
 	j := m.joins.pending[i]
@@ -129,34 +129,7 @@ func (m *Machine) suspectDeparture(ref wire.Ref, u *wire.Update, spread bool) {
 		told := *u
 		told.Member = m.table.member(ref)
 		told.State, told.From = wire.Left, ""
-		m.disseminate(told)
-		m.hurry()
+		m.gossip.disseminate(told)
+		m.gossip.hurry()
 	}
-}
-
-// The source address of a packet is easy to forge, so a response to an unknown
-// address may go to a third party. Its size is limited to a small multiple of
-// the request.
-
-// maxAmplification is the maximum size of the response to an unknown address,
-// divided by the size of the request.
-const maxAmplification = 3
-
-// replyLimit is the maximum total size of the packets to an address. 0 sets no
-// limit.
-type replyLimit struct {
-	to    string
-	bytes int
-}
-
-// limitResponses sets the reply limit, unless the address is known to be the
-// sender's.
-func (m *Machine) limitResponses(from Path, msg *wire.Message) {
-	if from.Stream || from.Bytes == 0 {
-		return
-	}
-	if ref, ok := m.table.find(msg.Sender.Name); ok && ref != wire.Self && m.table.addr(ref) == from.Addr {
-		return
-	}
-	m.in.limit = replyLimit{to: from.Addr, bytes: maxAmplification * from.Bytes}
 }

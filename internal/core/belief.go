@@ -171,9 +171,9 @@ func (m *Machine) setState(ref wire.Ref, u *wire.Update, reason protocol.Reason,
 	}
 	m.reportChange(ref, before, reason, by)
 	if spread {
-		m.disseminate(wire.Update{Member: after, From: from, Age: u.Age})
+		m.gossip.disseminate(wire.Update{Member: after, From: from, Age: u.Age})
 		if after.State == wire.Left || after.State == wire.Failed && before.State != wire.Suspect {
-			m.hurry()
+			m.gossip.hurry()
 		}
 	}
 }
@@ -198,7 +198,7 @@ func (m *Machine) reportChange(ref wire.Ref, before wire.Member, reason protocol
 		(m.in.sender == after.Name || r.flags.has(declared)) {
 		m.tellVerdict(ref, before.Incarnation)
 	}
-	m.event(Event{
+	m.out.event(Event{
 		Kind: Changed, Before: before, After: shown, Reason: explain(&before, &after, reason), By: by, Private: r.private != 0,
 	})
 }

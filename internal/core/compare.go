@@ -116,11 +116,11 @@ func (m *Machine) nextRequest(c *comparison) uint32 {
 
 func (m *Machine) requestBuckets() {
 	c := &m.comparison
-	msg := m.newMessage(c.addr, protocol.Compare, m.cfg.Streams && c.route == overStreams)
+	msg := m.out.newMessage(c.addr, protocol.Compare, c.route == overStreams)
 	msg.Seq, *protocol.RowCount(msg) = m.nextRequest(c), uint32(m.table.size())
 	c.salt, c.more = c.seq, false
 	c.rounds++
-	c.buckets = bucketsFor(m.table.size(), m.freeBytes(msg)-payloadHeadBytes)
+	c.buckets = bucketsFor(m.table.size(), m.out.freeBytes(msg)-payloadHeadBytes)
 	msg.Payload = m.bucketDigests(c.salt, c.buckets)
 	m.stats.Comparisons++
 }
@@ -131,7 +131,7 @@ func (m *Machine) receiveCompare(from Path, msg *wire.Message) {
 		m.stats.MessagesInvalid++
 		return
 	}
-	reply := m.newResponse(from, protocol.Comparison)
+	reply := m.out.newResponse(from, protocol.Comparison)
 	reply.Seq = msg.Seq
 	switch {
 	case m.overloaded():
@@ -151,7 +151,7 @@ const smallTable = 16
 
 // retractOversized drops a response that is longer than the request allows.
 func (m *Machine) retractOversized(from Path, reply *wire.Message) {
-	if !from.Stream && m.freeBytes(reply) < 0 {
+	if !from.Stream && m.out.freeBytes(reply) < 0 {
 		m.out.retract()
 		m.stats.MessagesRefused++
 	}
@@ -161,7 +161,7 @@ func (m *Machine) receiveComparison(from Path, msg *wire.Message) {
 	c := &m.comparison
 	if c.seq == 0 || msg.Seq != c.seq || c.seq != c.salt {
 		m.stats.MessagesLate++
-		m.event(Event{Kind: Knocked, Seq: msg.Seq}) // if it is the response to a Knock
+		m.out.event(Event{Kind: Knocked, Seq: msg.Seq}) // if it is the response to a Knock
 		return
 	}
 	if msg.Sender.Name != c.name { // another process has the address now, perhaps of another cluster
@@ -193,13 +193,13 @@ func (m *Machine) requestRows(differing []byte) {
 		return // there are no differences
 	}
 	stream := m.cfg.Streams && c.route != overPackets
-	msg := m.newMessage(c.addr, protocol.Sync, stream)
+	msg := m.out.newMessage(c.addr, protocol.Sync, stream)
 	msg.Seq, *protocol.FirstRow(msg) = m.nextRequest(c), protocol.EndOfRows
 	if c.restarted { // it may have to admit this node first
-		m.addUpdate(msg, m.claim(wire.Self))
+		m.out.addUpdate(msg, m.claim(wire.Self))
 	}
 	if !stream {
-		fit := (m.freeBytes(msg) - payloadHeadBytes - s.headBytes()) / fingerprintBytes
+		fit := (m.out.freeBytes(msg) - payloadHeadBytes - s.headBytes()) / fingerprintBytes
 		s.bitmap, rows, c.more = m.truncate(&s, &counts, fit)
 		if rows < 0 { // no bucket fits
 			m.out.retract()
@@ -222,7 +222,7 @@ func (m *Machine) respondWithRows(from Path, msg *wire.Message) {
 		m.stats.MessagesInvalid++
 		return
 	}
-	reply := m.newResponse(from, protocol.SyncReply)
+	reply := m.out.newResponse(from, protocol.SyncReply)
 	reply.Seq = msg.Seq
 	if m.in.newcomer && m.overloaded() { // that of a member was counted when it began
 		*protocol.NextRow(reply) = protocol.Later
@@ -234,7 +234,7 @@ func (m *Machine) respondWithRows(from Path, msg *wire.Message) {
 		m.matchRows(&s)
 		limit := len(m.scratch.fingerprints)
 		if !from.Stream { // fingerprints get up to half of the space
-			limit = max((m.freeBytes(reply)-payloadHeadBytes)/2/fingerprintBytes, 0)
+			limit = max((m.out.freeBytes(reply)-payloadHeadBytes)/2/fingerprintBytes, 0)
 		}
 		reply.Payload, all = m.missingRows(limit)
 	}
@@ -265,7 +265,7 @@ func (m *Machine) receiveRows(msg *wire.Message) bool {
 	progress := m.table.version > c.version || len(m.scratch.rows) > 0
 	if len(m.scratch.rows) > 0 {
 		stream := m.cfg.Streams && c.route != overPackets
-		last := m.newMessage(c.addr, protocol.Sync, stream)
+		last := m.out.newMessage(c.addr, protocol.Sync, stream)
 		last.Seq, *protocol.FirstRow(last) = m.nextSeq(), protocol.EndOfRows
 		if !m.addRows(last, stream) {
 			more = true
@@ -299,7 +299,7 @@ func (m *Machine) listNewer(told []wire.Update) {
 func (m *Machine) addRows(msg *wire.Message, stream bool) bool {
 	slices.Sort(m.scratch.rows)
 	m.scratch.rows = slices.Compact(m.scratch.rows)
-	room, all, misfits := m.freeBytes(msg), true, 0
+	room, all, misfits := m.out.freeBytes(msg), true, 0
 	for _, ref := range m.scratch.rows {
 		if misfits == maxMisfits {
 			break
@@ -309,9 +309,9 @@ func (m *Machine) addRows(msg *wire.Message, stream bool) bool {
 		}
 		u := m.claim(ref)
 		if !stream {
-			size := m.size(u)
+			size := m.out.size(u)
 			switch {
-			case size > m.maxClaim:
+			case size > m.out.maxUpdate:
 				m.stats.ClaimsOversized++ // too large for any packet
 				continue
 			case size > room:

@@ -86,11 +86,11 @@ func (m *Machine) bucketSums(salt uint32, buckets int) (sums [maxBuckets]uint64)
 // bucketDigests returns the Payload of a Compare.
 func (m *Machine) bucketDigests(salt uint32, buckets int) []byte {
 	sums := m.bucketSums(salt, buckets)
-	begin := len(m.out.payload)
+	payload := m.out.newPayload(buckets * bucketBytes)
 	for _, sum := range sums[:buckets] {
-		m.out.payload = append(m.out.payload, byte(sum>>56), byte(sum>>48))
+		payload = append(payload, byte(sum>>56), byte(sum>>48))
 	}
-	return m.out.payload[begin:len(m.out.payload):len(m.out.payload)]
+	return payload
 }
 
 // differingBuckets returns the Payload of a Comparison: one bit for each
@@ -98,16 +98,16 @@ func (m *Machine) bucketDigests(salt uint32, buckets int) []byte {
 func (m *Machine) differingBuckets(salt uint32, digests []byte) []byte {
 	buckets := len(digests) / bucketBytes
 	sums := m.bucketSums(salt, buckets)
-	begin := len(m.out.payload)
+	payload := m.out.newPayload(bitmapBytes(buckets))
 	for i, sum := range sums[:buckets] {
 		if i%8 == 0 {
-			m.out.payload = append(m.out.payload, 0)
+			payload = append(payload, 0)
 		}
 		if d := digests[i*bucketBytes:]; d[0] != byte(sum>>56) || d[1] != byte(sum>>48) {
-			m.out.payload[begin+i/8] |= 1 << (i % 8)
+			payload[i/8] |= 1 << (i % 8)
 		}
 	}
-	return m.out.payload[begin:len(m.out.payload):len(m.out.payload)]
+	return payload
 }
 
 // selection is the Payload of a Sync that belongs to a comparison: a number of
@@ -170,9 +170,7 @@ func (m *Machine) countRows(s *selection) (counts [maxBuckets]int32, rows int) {
 // together, the number of those rows, or -1 without a bucket, and whether any
 // bucket was left out.
 func (m *Machine) truncate(s *selection, counts *[maxBuckets]int32, most int) (bitmap []byte, rows int, more bool) {
-	begin := len(m.out.payload)
-	m.out.payload = append(m.out.payload, s.bitmap...)
-	bitmap = m.out.payload[begin:len(m.out.payload):len(m.out.payload)]
+	bitmap = append(m.out.newPayload(len(s.bitmap)), s.bitmap...)
 	rows = -1
 	for i := range s.buckets {
 		switch n := int(counts[i]); {
@@ -189,11 +187,10 @@ func (m *Machine) truncate(s *selection, counts *[maxBuckets]int32, most int) (b
 
 // selectionPayload encodes a selection with the given number of local rows.
 func (m *Machine) selectionPayload(s *selection, rows int) []byte {
-	begin := len(m.out.payload)
-	m.out.payload = slices.Grow(m.out.payload, s.headBytes()+rows*fingerprintBytes)
-	m.out.payload = append32(m.out.payload, s.salt)
-	m.out.payload = append(m.out.payload, byte(bits.TrailingZeros(uint(s.buckets))))
-	m.out.payload = append(m.out.payload, s.bitmap...)
+	payload := m.out.newPayload(s.headBytes() + rows*fingerprintBytes)
+	payload = append32(payload, s.salt)
+	payload = append(payload, byte(bits.TrailingZeros(uint(s.buckets))))
+	payload = append(payload, s.bitmap...)
 	start := startOf(s.salt)
 	for i := range m.table.rows {
 		r := &m.table.rows[i]
@@ -201,10 +198,10 @@ func (m *Machine) selectionPayload(s *selection, rows int) []byte {
 			continue
 		}
 		if name, whole := r.hashes(start); s.has(int(name) & (s.buckets - 1)) {
-			m.out.payload = append32(m.out.payload, fingerprintOf(name, whole))
+			payload = append32(payload, fingerprintOf(name, whole))
 		}
 	}
-	return m.out.payload[begin:len(m.out.payload):len(m.out.payload)]
+	return payload
 }
 
 func append32(b []byte, v uint32) []byte {
@@ -269,20 +266,14 @@ func (m *Machine) matchRows(s *selection) {
 // missingRows returns up to limit fingerprints without an equal local row: the
 // Payload of a SyncReply. all is false if there are more.
 func (m *Machine) missingRows(limit int) (payload []byte, all bool) {
-	begin := len(m.out.payload)
-	all = true
-	for _, p := range m.scratch.fingerprints {
-		switch {
-		case p.seen():
-		case limit > 0:
-			limit--
-			m.out.payload = append32(m.out.payload, p.value())
-		default:
-			all = false
-		}
+	missing := slices.DeleteFunc(m.scratch.fingerprints, fingerprint.seen)
+	sent := missing[:min(len(missing), limit)]
+	payload = m.out.newPayload(len(sent) * fingerprintBytes)
+	for _, p := range sent {
+		payload = append32(payload, p.value())
 	}
 	m.scratch.fingerprints = shrink(m.scratch.fingerprints)
-	return m.out.payload[begin:len(m.out.payload):len(m.out.payload)], all
+	return payload, len(sent) == len(missing)
 }
 
 // listRequested lists the rows with the given fingerprints for sending. It

@@ -113,15 +113,15 @@ func (m *Machine) Leave(now time.Duration) {
 	if before.State == wire.Left {
 		return
 	}
-	m.advance(m.table.self().identity)
+	m.nextIncarnation(m.table.self().identity)
 	m.table.leave(m.now)
 	m.probe.active, m.outage = false, outage{}
 	m.suspicions.clear()
 	m.stopCheck()
 	m.next.probe, m.next.sync, m.next.reconnect, m.next.exchange = noDeadline, noDeadline, noDeadline, noDeadline
-	m.event(Event{Kind: LocalChanged, Before: before, After: m.Local(), Reason: protocol.Announced})
-	m.disseminate(m.claim(wire.Self))
-	m.hurry()
+	m.out.event(Event{Kind: LocalChanged, Before: before, After: m.Local(), Reason: protocol.Announced})
+	m.gossip.disseminate(m.claim(wire.Self))
+	m.gossip.hurry()
 	m.departure = departure{active: true, want: max(minNotices, ceilLog2(uint64(m.table.live)+1)), retryAt: m.now}
 	m.advanceDeparture()
 }
@@ -187,18 +187,18 @@ func (m *Machine) notice(ref wire.Ref) *notice {
 // connections shows that the process has ended.
 func (m *Machine) sendNotice(ref wire.Ref, n *notice) {
 	n.tries++
-	msg := m.newPacket(m.table.addr(ref), protocol.Ping)
+	msg := m.out.newPacket(m.table.addr(ref), protocol.Ping)
 	msg.Seq, msg.Target = n.seq, n.name
-	if !m.addUpdate(msg, m.claim(wire.Self)) {
+	if !m.out.addUpdate(msg, m.claim(wire.Self)) {
 		m.out.retract() // an ack would prove nothing
 	} else {
-		m.piggyback(msg) // updates from others, some of which may leave at the same time
+		m.gossip.piggyback(msg) // updates from others, some of which may leave at the same time
 	}
 	if !m.cfg.Streams || n.dialed || m.departure.rounds == 0 && !m.health.PacketsBlocked() {
 		return
 	}
 	n.dialed = true
-	msg = m.newStream(m.table.addr(ref), protocol.Ping)
+	msg = m.out.newStream(m.table.addr(ref), protocol.Ping)
 	msg.Seq, msg.Target = n.seq, n.name
 	msg.Updates = append(msg.Updates, m.claim(wire.Self))
 }
@@ -264,5 +264,5 @@ func (m *Machine) failNotice(seq uint32, refused bool) {
 func (m *Machine) endDeparture() {
 	m.departure.active = false
 	confirmed, _ := m.Confirmed()
-	m.event(Event{Kind: Departed, Count: confirmed})
+	m.out.event(Event{Kind: Departed, Count: confirmed})
 }

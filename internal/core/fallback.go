@@ -50,7 +50,7 @@ func (m *Machine) notePackets(ref wire.Ref, blocked bool) {
 		return
 	}
 	for i := 0; blocked && i < secondPings && !m.health.PacketsBlocked(); i++ {
-		m.ping(m.newPacket(m.table.addr(ref), protocol.Ping), ref, m.nextSeq())
+		m.ping(m.out.newPacket(m.table.addr(ref), protocol.Ping), ref, m.nextSeq())
 	}
 }
 
@@ -64,17 +64,17 @@ const reportAfter = 5
 // countStreamAck counts a probe that was answered over a stream alone.
 func (m *Machine) countStreamAck() {
 	if m.health.NoteStreamAck() == reportAfter {
-		m.event(Event{Kind: PacketsBlocked})
+		m.out.event(Event{Kind: PacketsBlocked})
 	}
 }
 
 // pingStream pings a member over a stream. The ping has no updates from the
 // Disseminator, because the member may be gone.
 func (m *Machine) pingStream(ref wire.Ref, seq uint32) *wire.Message {
-	msg := m.newStream(m.table.addr(ref), protocol.Ping)
+	msg := m.out.newStream(m.table.addr(ref), protocol.Ping)
 	msg.Seq, msg.Target, *protocol.ViewDigest(msg) = seq, m.table.name(ref), m.digest()
 	if m.table.rows[ref].state == wire.Suspect {
-		m.addUpdate(msg, m.claim(ref))
+		m.out.addUpdate(msg, m.claim(ref))
 	}
 	return msg
 }
@@ -82,10 +82,10 @@ func (m *Machine) pingStream(ref wire.Ref, seq uint32) *wire.Message {
 // sendUpdate sends a member an update that gossip does not carry. Where packets
 // seem blocked, it goes over a stream as well.
 func (m *Machine) sendUpdate(to wire.Ref, u wire.Update) {
-	if !m.addUpdate(m.newPacketFor(to, protocol.Gossip), u) {
+	if !m.out.addUpdate(m.out.newPacketFor(to, protocol.Gossip), u) {
 		m.out.retract()
 	} else if m.blocksPackets(to) {
-		m.addUpdate(m.pingStream(to, m.nextSeq()), u)
+		m.out.addUpdate(m.pingStream(to, m.nextSeq()), u)
 	}
 }
 
@@ -117,7 +117,7 @@ func (m *Machine) noteStreams(s *wire.Sender, from Path) {
 		m.stats.StreamsBlocked++
 	}
 	if m.table.setBlocked(ref, streamsBlocked, blocked) && blocked {
-		m.event(Event{Kind: StreamsBlocked, After: m.table.member(ref)})
+		m.out.event(Event{Kind: StreamsBlocked, After: m.table.member(ref)})
 	}
 	c.periodic = false
 }

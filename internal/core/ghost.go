@@ -95,7 +95,7 @@ func (m *Machine) askForgotten(u *wire.Update) {
 	claim.Epoch, claim.From = max(claim.Epoch, 1)-1, ""
 	seq := m.nextSeq()
 	// Some go over streams, in case packets do not reach it.
-	msg := m.newMessage(claim.Addr, protocol.Ping, m.cfg.Streams && (m.health.PacketsBlocked() || seq%4 == 0))
+	msg := m.out.newMessage(claim.Addr, protocol.Ping, m.health.PacketsBlocked() || seq%4 == 0)
 	msg.Seq, msg.Target = seq, claim.Name
-	m.addUpdate(msg, claim)
+	m.out.addUpdate(msg, claim)
 }

@@ -54,7 +54,7 @@ func (m *Machine) refusedLong() bool {
 func (m *Machine) isolate() {
 	if !m.health.Isolated() {
 		m.health.SetIsolated(true)
-		m.event(Event{Kind: Isolated, Count: m.table.peers()})
+		m.out.event(Event{Kind: Isolated, Count: m.table.peers()})
 	}
 }
 
@@ -69,7 +69,7 @@ func (m *Machine) doubtRefusal(p *probe) {
 		return
 	}
 	for range refusalPings / m.table.peers() {
-		ping := m.newPacket(m.table.addr(p.ref), protocol.Ping)
+		ping := m.out.newPacket(m.table.addr(p.ref), protocol.Ping)
 		ping.Seq, ping.Target, *protocol.ViewDigest(ping) = p.seq, p.name, m.digest()
 		p.sent++
 		p.repeated, p.view = true, protocol.NoView
@@ -82,7 +82,7 @@ func (m *Machine) noteMessage(from Path) {
 		m.reach.packetsUntil = m.now + packetPeriods*m.ProbeInterval
 	}
 	if m.health.Isolated() {
-		m.event(Event{Kind: Reconnected})
+		m.out.event(Event{Kind: Reconnected})
 	}
 	silence := m.now - m.health.LastHeard()
 	m.health.NoteMessage(m.in.from, from.Stream)

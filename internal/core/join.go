@@ -87,7 +87,7 @@ func (m *Machine) Rejoin(now time.Duration, addr string) uint32 {
 // with the returned number. The Machine keeps nothing about it.
 func (m *Machine) Knock(now time.Duration, addr string) uint32 {
 	m.begin(now)
-	msg := m.newPacket(addr, protocol.Compare)
+	msg := m.out.newPacket(addr, protocol.Compare)
 	msg.Seq, msg.Payload = m.nextSeq(), noBucket
 	return msg.Seq
 }
@@ -100,7 +100,7 @@ func (m *Machine) startJoin(addr string) uint32 {
 	id := m.nextSeq()
 	if len(m.joins.pending) >= maxJoins {
 		m.stats.JoinsShed++
-		m.event(Event{Kind: Unanswered, Seq: id})
+		m.out.event(Event{Kind: Unanswered, Seq: id})
 		return id
 	}
 	m.addJoin(join{id: id, seq: id, addr: addr, packets: !m.cfg.Streams})
@@ -121,7 +121,7 @@ func (m *Machine) Abandon(now time.Duration, seq uint32) {
 
 func (m *Machine) sendSync(j *join) {
 	m.stats.Syncs++
-	msg := m.newMessage(j.addr, protocol.Sync, !j.packets)
+	msg := m.out.newMessage(j.addr, protocol.Sync, !j.packets)
 	msg.Seq, *protocol.FirstRow(msg) = j.seq, j.theirRow
 	if !j.packets {
 		j.retryAt = m.now + 2*m.ProbeTimeout
@@ -206,13 +206,13 @@ func (m *Machine) endJoin(i int, kind EventKind, by string) {
 	if j.periodic {
 		return
 	}
-	m.event(Event{Kind: kind, Seq: j.id, By: by})
+	m.out.event(Event{Kind: kind, Seq: j.id, By: by})
 	if kind == Synced {
 		// The member on the other side gossips about this node, too.
 		// But when many nodes join at once, it chooses random members,
 		// most of which joined later and know this node already. The
 		// members that do not are those that it has just sent.
-		m.disseminate(m.claim(wire.Self))
+		m.gossip.disseminate(m.claim(wire.Self))
 	}
 }
 

@@ -2,7 +2,6 @@ package core
 
 import (
 	"iter"
-	"math/rand/v2"
 	"time"
 
 	"github.com/swim-go/swim/internal/health"
@@ -14,15 +13,7 @@ import (
 // a time. Each input (Receive, Tick and the commands) replaces the outputs of
 // the previous one.
 type Machine struct {
-	Params
-	cfg   Config
-	rng   *rand.Rand
-	born  time.Duration
-	now   time.Duration
-	seq   uint32
-	stats Stats
-
-	in      input
+	env
 	out     outbox
 	next    timers
 	scratch scratch
@@ -52,39 +43,23 @@ type Machine struct {
 
 	pings      []userPing
 	ackPayload []byte
-	pace       pace
+	gossip     gossip
 	receiver   uint32 // protocol.NameHash of the local name
-	maxClaim   int    // size of the largest update that fits into a packet
-}
-
-// input is what the Machine notes about the message that it is processing.
-// begin clears it, so it is empty during a tick or a command.
-type input struct {
-	sender   string   // refers to the packet
-	from     wire.Ref // of the sender, or wire.Self if it was no live member before this message
-	newcomer bool     // the sender was no live member before this message
-	refusal  error    // the reason for which an update of the sender about itself is not admitted
-	limit    replyLimit
-
-	aboutUs      bool // an update was about this node
-	wrongAboutUs bool // such an update was wrong; the response corrects it
-	accused      bool // such an update said that this node is suspect or has failed
 }
 
 // timers are the times at which periodic work is due, or noDeadline.
 type timers struct {
-	probe, gossip, sync, exchange, reconnect, sweep time.Duration
+	probe, sync, exchange, reconnect, sweep time.Duration
 }
 
 func (t *timers) deadline() time.Duration {
-	return min(t.probe, t.gossip, t.sync, t.exchange, t.reconnect, t.sweep)
+	return min(t.probe, t.sync, t.exchange, t.reconnect, t.sweep)
 }
 
 // scratch is memory that is used again, so that steady traffic allocates
 // nothing. Its content is valid within one function.
 type scratch struct {
 	picked, best []wire.Ref    // by pick
-	update       wire.Update   // by size
 	fingerprints []fingerprint // the rows of another member, in a comparison
 	rows         []wire.Ref    // the rows for the next Sync or SyncReply
 }
@@ -93,13 +68,10 @@ type scratch struct {
 // relative to any fixed moment, and never decrease.
 func New(cfg Config, now time.Duration) *Machine {
 	m := &Machine{
-		Params: cfg.Params, cfg: cfg, born: now, now: now,
-		rng:      rand.New(rand.NewPCG(cfg.Seed, cfg.Seed^0x9e3779b97f4a7c15)),
-		next:     timers{gossip: noDeadline, sync: noDeadline, exchange: noDeadline, reconnect: noDeadline, sweep: noDeadline},
-		pace:     pace{last: now - cfg.GossipInterval},
+		env:      newEnv(cfg, now),
+		next:     timers{sync: noDeadline, exchange: noDeadline, reconnect: noDeadline, sweep: noDeadline},
 		receiver: protocol.NameHash(cfg.Name), neighbour: neighbour{position: protocol.Position(cfg.Name)},
 	}
-	m.seq = m.rng.Uint32() % protocol.FirstWatchSeq
 	m.health = health.New(health.Config{Period: cfg.ProbeInterval, Timeout: cfg.ProbeTimeout, MaxScore: cfg.HealthMax}, now)
 	m.table = newTable(Identity{cfg.Name, cfg.Addr, cfg.Meta, cfg.Token, cfg.Epoch}, m.rng.Uint64(), cfg.Intern)
 	// A random phase, so that nodes that started together do not probe at
@@ -111,13 +83,8 @@ func New(cfg Config, now time.Duration) *Machine {
 			m.next.exchange = now + cfg.SyncInterval/2 + m.jitter(cfg.SyncInterval)
 		}
 	}
-	// The longest possible header of a packet with updates. What fits after
-	// it fits into any packet, so it blocks no queue and no page.
-	header := wire.Message{
-		Kind: protocol.SyncReply, Seq: 1<<32 - 1, Cursor: 1<<32 - 1,
-		Sender: wire.Sender{Name: cfg.Name, Epoch: 1<<64 - 1, Incarnation: 1<<32 - 1},
-	}
-	m.maxClaim = m.freeBytes(&header)
+	m.out = newOutbox(&m.cfg, &m.table)
+	m.gossip = newGossip(&m.env, &m.table, &m.out, &m.health, m)
 	return m
 }
 
@@ -128,7 +95,7 @@ func (m *Machine) Receive(now time.Duration, from Path, msg *wire.Message) {
 	if !m.accept(from, msg) {
 		return
 	}
-	m.limitResponses(from, msg)
+	m.out.limitResponses(from, msg.Sender.Name)
 	if msg.Kind == protocol.Visit {
 		m.receiveVisit(from, msg)
 		return
@@ -196,13 +163,13 @@ func (m *Machine) Tick(now time.Duration) {
 	m.startStateExchange()
 	m.sweep()
 	m.reconnect()
-	m.gossip()
+	m.gossip.tick()
 	m.retransmit()
 }
 
 // Deadline returns the time at which Tick next has work.
 func (m *Machine) Deadline() time.Duration {
-	return min(m.next.deadline(), m.probe.deadline(), m.outage.deadline(), m.solitude.deadline(),
+	return min(m.next.deadline(), m.gossip.deadline(), m.probe.deadline(), m.outage.deadline(), m.solitude.deadline(),
 		m.relays.deadline(), m.suspicions.deadline(), m.comparison.deadline(),
 		m.joins.deadline(), m.departure.deadline(), m.probation.deadline(), m.reach.deadline(), m.reliable.deadline())
 }
@@ -276,26 +243,11 @@ func (m *Machine) Resumed(now, pause time.Duration) {
 }
 
 func (m *Machine) begin(now time.Duration) {
-	// A clock that runs backwards would extend all deadlines.
-	m.now = max(now, m.now)
+	m.advance(now)
 	m.health.Advance(m.now, m.Deadline())
-	m.in = input{}
 	m.out.reset()
 }
 
-func (m *Machine) event(e Event) { m.out.events = append(m.out.events, e) }
-
-func (m *Machine) nextSeq() uint32 {
-	if m.seq++; m.seq >= protocol.FirstWatchSeq {
-		m.seq = 1 // 0 means that there is no request
-	}
-	return m.seq
-}
-
-// jitter returns a random part of d.
-func (m *Machine) jitter(d time.Duration) time.Duration {
-	if d <= 0 {
-		return 0
-	}
-	return time.Duration(m.rng.Int64N(int64(d)))
-}
+// ClearOutputs removes the outputs of the last input, which the caller has passed
+// on. Otherwise a caller that passes on outputs without an input repeats them.
+func (m *Machine) ClearOutputs() { m.out.reset() }

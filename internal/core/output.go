@@ -1,7 +1,6 @@
 package core
 
 import (
-	"slices"
 	"time"
 
 	"github.com/swim-go/swim/internal/protocol"
@@ -123,75 +122,3 @@ type Event struct {
 	// Payload is valid until the next input.
 	Payload []byte
 }
-
-// outbox holds the outputs of the last input. Its memory is used again, so that
-// steady traffic allocates nothing.
-type outbox struct {
-	packets []Packet
-	events  []Event
-	msgs    []*wire.Message
-	payload []byte // memory for the payloads that the Machine makes itself
-	quiet   bool   // free the memory with the next input
-}
-
-// keepUpdates is the maximum capacity that a message keeps, so that one full
-// sync does not occupy its memory permanently.
-const keepUpdates = 256
-
-// keepPayload is the maximum capacity in bytes that payload keeps. A Compare
-// fits.
-const keepPayload = 1 << 11
-
-// keepEvents is the maximum capacity that events keeps.
-const keepEvents = 256
-
-func (o *outbox) reset() {
-	if o.quiet {
-		*o = outbox{}
-	}
-	clear(o.packets)
-	clear(o.events)
-	o.packets = o.packets[:0]
-	o.events = o.events[:0]
-	if cap(o.events) > keepEvents {
-		o.events = nil
-	}
-	o.payload = o.payload[:0]
-	if cap(o.payload) > keepPayload {
-		o.payload = nil
-	}
-}
-
-// reserve makes space for n more events, which space returns if it is set.
-func (o *outbox) reserve(n int, space func(int) []Event) {
-	if space == nil {
-		o.events = slices.Grow(o.events, n)
-		return
-	}
-	o.events = append(space(len(o.events)+n), o.events...)
-}
-
-// retract removes the last packet, because it turned out to be empty or too
-// long.
-func (o *outbox) retract() { o.packets = o.packets[:len(o.packets)-1] }
-
-// message returns an empty message for the next packet.
-func (o *outbox) message() *wire.Message {
-	n := len(o.packets)
-	if n == len(o.msgs) {
-		o.msgs = append(o.msgs, new(wire.Message))
-	}
-	m := o.msgs[n]
-	m.Reset()
-	if cap(m.Updates) > keepUpdates {
-		m.Updates = nil
-	}
-	return m
-}
-
-// noDeadline is later than all times.
-const noDeadline = time.Duration(1<<63 - 1)
-
-// ClearOutputs removes the outputs of the last input, which the caller has passed
-// on. Otherwise a caller that passes on outputs without an input repeats them.
-func (m *Machine) ClearOutputs() { m.out.reset() }

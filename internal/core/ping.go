@@ -33,7 +33,7 @@ func (m *Machine) Ping(now time.Duration, name string) (seq uint32, known bool) 
 	target := m.table.member(ref)
 	p := userPing{m.nextSeq(), target.Name, m.now}
 	m.pings = append(m.pings, p)
-	m.ping(m.newPacket(target.Addr, protocol.Ping), ref, p.seq)
+	m.ping(m.out.newPacket(target.Addr, protocol.Ping), ref, p.seq)
 	return p.seq, true
 }
 
@@ -52,6 +52,6 @@ func (m *Machine) ackPing(from Path, msg *wire.Message) bool {
 	}
 	p := m.pings[i]
 	m.pings = slices.Delete(m.pings, i, i+1)
-	m.event(Event{Kind: Acknowledged, By: p.name, Seq: p.seq, Took: m.now - p.sentAt})
+	m.out.event(Event{Kind: Acknowledged, By: p.name, Seq: p.seq, Took: m.now - p.sentAt})
 	return true
 }

@@ -98,7 +98,7 @@ func (m *Machine) startDelay() bool {
 	}
 	p.delay = m.ReturnDelay << min(p.verdicts-2, maxDelayDoublings)
 	p.returnAt = m.now + p.delay
-	m.event(Event{Kind: Barred, Count: int((p.delay + time.Second - 1) / time.Second)})
+	m.out.event(Event{Kind: Barred, Count: int((p.delay + time.Second - 1) / time.Second)})
 	return true
 }
 
@@ -142,7 +142,7 @@ func (m *Machine) admitSuspicion() {
 	if p := &m.probation; p.unreached && !p.declared {
 		u := wire.Update{Member: m.Local(), From: m.cfg.Name}
 		u.State, u.Incarnation = wire.Suspect, p.incarnation
-		m.disseminate(u)
+		m.gossip.disseminate(u)
 	}
 }
 
@@ -190,7 +190,7 @@ func (m *Machine) refuteVerdict() {
 	}
 	m.refuteAbove(p.incarnation, before)
 	if ref, ok := m.table.find(p.accuser); ok && ref != wire.Self {
-		m.addUpdate(m.newPacketFor(ref, protocol.Gossip), m.claim(wire.Self))
+		m.out.addUpdate(m.out.newPacketFor(ref, protocol.Gossip), m.claim(wire.Self))
 	}
 }
 

@@ -89,7 +89,7 @@ func (m *Machine) newProbe(ref wire.Ref) probe {
 	}
 	p.endAt = p.relayAt + m.health.Patience(m.ProbeTimeout)
 	m.stats.Probes++
-	m.ping(m.newPacket(target.Addr, protocol.Ping), ref, p.seq)
+	m.ping(m.out.newPacket(target.Addr, protocol.Ping), ref, p.seq)
 	return p
 }
 
@@ -98,9 +98,9 @@ func (m *Machine) newProbe(ref wire.Ref) probe {
 func (m *Machine) ping(msg *wire.Message, ref wire.Ref, seq uint32) {
 	msg.Seq, msg.Target, *protocol.ViewDigest(msg) = seq, m.table.name(ref), m.digest()
 	if m.table.rows[ref].state == wire.Suspect {
-		m.addUpdate(msg, m.claim(ref))
+		m.out.addUpdate(msg, m.claim(ref))
 	}
-	m.piggyback(msg)
+	m.gossip.piggyback(msg)
 }
 
 // advanceProbe starts the next step of a pending probe if it is due.
@@ -140,9 +140,9 @@ func (m *Machine) probeIndirectly(p *probe) {
 		p.asked++
 		p.sent++
 		m.stats.IndirectProbes++
-		msg := m.newPacketFor(ref, protocol.PingReq)
+		msg := m.out.newPacketFor(ref, protocol.PingReq)
 		msg.Seq, msg.Target = p.seq, p.name
-		m.piggyback(msg)
+		m.gossip.piggyback(msg)
 	}
 	if m.triesStreams() {
 		p.sent++
@@ -337,7 +337,7 @@ func (m *Machine) ackProbe(from Path, msg *wire.Message) bool {
 // target did not respond directly.
 func (m *Machine) reportProbe(p *probe, took time.Duration) {
 	if m.cfg.Probes && m.table.is(p.ref, p.name, p.epoch) {
-		m.event(Event{Kind: Probed, After: m.table.member(p.ref), Took: took})
+		m.out.event(Event{Kind: Probed, After: m.table.member(p.ref), Took: took})
 	}
 }
 

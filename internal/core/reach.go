@@ -106,7 +106,7 @@ func (m *Machine) Unreached() bool { return m.reach.unreached }
 func (m *Machine) RequestPing(now time.Duration, to string) {
 	m.begin(now)
 	if !m.isProven() {
-		m.requestPing(m.newPacket(to, protocol.PingReq), m.nextSeq())
+		m.requestPing(m.out.newPacket(to, protocol.PingReq), m.nextSeq())
 	}
 }
 
@@ -172,7 +172,7 @@ func (m *Machine) advanceCheck() {
 	}
 	if to != "" {
 		c.last = to
-		m.requestPing(m.newPacket(to, protocol.PingReq), c.seq)
+		m.requestPing(m.out.newPacket(to, protocol.PingReq), c.seq)
 	}
 	c.sent++
 	c.nextAt = m.now + m.ProbeTimeout/minTimeoutShare
@@ -193,14 +193,14 @@ func (m *Machine) checkOverStream() bool {
 		return false
 	}
 	c.streamed, c.nextAt = true, m.now+streamTimeouts*m.ProbeTimeout
-	m.requestPing(m.newStream(c.last, protocol.PingReq), c.seq)
+	m.requestPing(m.out.newStream(c.last, protocol.PingReq), c.seq)
 	return true
 }
 
 // requestPing makes a new message a request for a ping to the announced address.
 func (m *Machine) requestPing(msg *wire.Message, seq uint32) {
 	msg.Seq, msg.Target = seq, m.cfg.Name
-	if !m.addUpdate(msg, wire.Update{Member: m.Local()}) {
+	if !m.out.addUpdate(msg, wire.Update{Member: m.Local()}) {
 		m.out.retract()
 	}
 }
@@ -212,7 +212,7 @@ func (m *Machine) endCheck() {
 	c := r.check
 	r.check = addressCheck{nextAt: noDeadline}
 	r.unreached = r.unreached || c.nacks > 0
-	m.event(Event{Kind: AddressChecked, By: c.by, Text: c.source})
+	m.out.event(Event{Kind: AddressChecked, By: c.by, Text: c.source})
 	if !r.unreached {
 		return
 	}
@@ -226,7 +226,7 @@ func (m *Machine) endCheck() {
 // announced address.
 func (m *Machine) stopCheck() {
 	if m.reach.check.seq != 0 {
-		m.event(Event{Kind: AddressChecked})
+		m.out.event(Event{Kind: AddressChecked})
 	}
 	m.reach = reach{}
 }
@@ -268,7 +268,7 @@ func (m *Machine) noteAddressed(msg *wire.Message) {
 	}
 	if r.check.seq != 0 || r.unreached {
 		r.unreached, r.check = false, addressCheck{}
-		m.event(Event{Kind: AddressChecked})
+		m.out.event(Event{Kind: AddressChecked})
 		m.releaseRefutation()
 	}
 }

@@ -25,12 +25,12 @@ func (m *Machine) receiveAddressCheck(from Path, msg *wire.Message) {
 		return
 	}
 	r := relay{
-		asker: from.Addr, limit: m.in.limit, askerSeq: msg.Seq, seq: m.nextSeq(), target: m.table.keepName(msg.Target), isCheck: true,
+		asker: from.Addr, limit: m.out.limit, askerSeq: msg.Seq, seq: m.nextSeq(), target: m.table.keepName(msg.Target), isCheck: true,
 		began: m.now, nackAt: m.now + m.nackDelay(), endAt: m.now + 2*m.ProbeInterval,
 	}
-	open := m.newPacket
+	open := m.out.newPacket
 	if from.Stream {
-		open = m.newStream
+		open = m.out.newStream
 	}
 	ping := open(strings.Clone(msg.Updates[i].Addr), protocol.Ping)
 	ping.Seq, ping.Target = r.seq, r.target
@@ -43,7 +43,7 @@ func (m *Machine) receiveAddressCheck(from Path, msg *wire.Message) {
 		return
 	}
 	if from.Stream {
-		nack := m.newResponse(from, protocol.Nack)
+		nack := m.out.newResponse(from, protocol.Nack)
 		nack.Seq, nack.Target, nack.Payload = msg.Seq, r.target, []byte(from.Addr)
 		r.nacked, r.streamed = true, true
 	}

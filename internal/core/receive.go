@@ -74,7 +74,7 @@ func (m *Machine) applyClaims(from Path, msg *wire.Message) {
 	m.in.sender = msg.Sender.Name
 	if n := min(len(msg.Updates), m.cfg.MaxMembers); msg.Kind == protocol.SyncReply && m.table.size() == 1 && n > minSlots {
 		m.table.reserve(n) // this node joins: nearly all are new
-		m.out.reserve(n, m.cfg.EventSpace)
+		m.out.reserveEvents(n)
 	}
 	for i := range msg.Updates {
 		m.applyClaim(&msg.Updates[i], isSync, spread)
@@ -82,13 +82,13 @@ func (m *Machine) applyClaims(from Path, msg *wire.Message) {
 }
 
 func (m *Machine) receivePing(from Path, msg *wire.Message) {
-	ack := m.newResponse(from, protocol.Ack)
+	ack := m.out.newResponse(from, protocol.Ack)
 	ack.Seq = msg.Seq
 	if view := m.digest(); view != *protocol.ViewDigest(msg) {
 		*protocol.ViewDigest(ack) = view
 	}
 	if m.table.self().state == wire.Left && !m.in.wrongAboutUs {
-		m.addUpdate(ack, m.claim(wire.Self)) // otherwise a member that leaves at the same time would rely on this node
+		m.out.addUpdate(ack, m.claim(wire.Self)) // otherwise a member that leaves at the same time would rely on this node
 	}
 	m.addCorrections(ack, &msg.Sender)
 	if from.Stream { // packets with the news may not reach the sender
@@ -99,7 +99,7 @@ func (m *Machine) receivePing(from Path, msg *wire.Message) {
 		m.addRows(ack, true)
 	}
 	m.addAckPayload(ack, from)
-	m.piggyback(ack)
+	m.gossip.piggyback(ack)
 	if ref, ok := m.table.find(msg.Sender.Name); ok && m.table.is(ref, msg.Sender.Name, msg.Sender.Epoch) && m.table.peer(ref) {
 		m.compareDigest(ref, *protocol.ViewDigest(msg))
 	}
@@ -121,7 +121,7 @@ func (m *Machine) correctSender(from Path, msg *wire.Message) {
 		accused = false // each update of a packet is a message, and would get a response
 	}
 	if m.in.wrongAboutUs || accused && !m.in.aboutUs {
-		answer := m.newResponse(from, protocol.Gossip)
+		answer := m.out.newResponse(from, protocol.Gossip)
 		if m.addCorrections(answer, &msg.Sender); len(answer.Updates) == 0 {
 			m.out.retract()
 		}
@@ -135,10 +135,10 @@ func (m *Machine) correctSender(from Path, msg *wire.Message) {
 // nodes that no longer gossip its failure (H2).
 func (m *Machine) addCorrections(answer *wire.Message, to *wire.Sender) {
 	if m.in.wrongAboutUs {
-		m.addUpdate(answer, m.claim(wire.Self))
+		m.out.addUpdate(answer, m.claim(wire.Self))
 	}
 	if ref, accused := m.accusationOf(to); accused {
-		m.addUpdate(answer, m.claim(ref))
+		m.out.addUpdate(answer, m.claim(ref))
 	}
 }
 

@@ -41,9 +41,9 @@ func (m *Machine) reconnect() {
 	m.stats.Retries++
 	// Every second time over a stream, as a firewall may drop all packets to it.
 	stream := m.blocksPackets(ref) || m.cfg.Streams && m.stats.Retries%2 == 0
-	msg := m.newMessage(m.table.addr(ref), protocol.Ping, stream)
+	msg := m.out.newMessage(m.table.addr(ref), protocol.Ping, stream)
 	msg.Seq, msg.Target, *protocol.ViewDigest(msg) = m.nextSeq(), m.table.name(ref), m.digest()
-	m.addUpdate(msg, m.claim(ref))
+	m.out.addUpdate(msg, m.claim(ref))
 }
 
 // randomFailed returns a failed member. It searches from a random row, so a

@@ -56,10 +56,10 @@ func (r *relays) settle() {
 func (m *Machine) receivePingReq(from Path, msg *wire.Message) {
 	ref, ok := m.table.find(msg.Target)
 	if !ok || !m.table.peer(ref) {
-		nack := m.newResponse(from, protocol.Nack)
+		nack := m.out.newResponse(from, protocol.Nack)
 		nack.Seq, nack.Target = msg.Seq, msg.Target
 		if ok && ref != wire.Self { // the asker has missed that the target has gone
-			m.addUpdate(nack, m.claim(ref))
+			m.out.addUpdate(nack, m.claim(ref))
 		}
 		return
 	}
@@ -68,19 +68,16 @@ func (m *Machine) receivePingReq(from Path, msg *wire.Message) {
 		return
 	}
 	r := relay{
-		asker: from.Addr, limit: m.in.limit, askerSeq: msg.Seq, seq: m.nextSeq(), target: m.table.name(ref), view: m.digest(), began: m.now,
+		asker: from.Addr, limit: m.out.unusedLimit(), askerSeq: msg.Seq, seq: m.nextSeq(), target: m.table.name(ref), view: m.digest(), began: m.now,
 		nackAt: m.now + m.nackDelay(),
 		// Long enough for confirmByRelay: a suspicion of the target
 		// arrives in that time.
 		endAt: m.now + 2*m.ProbeInterval,
 	}
-	if r.limit.bytes > 0 {
-		r.limit.bytes = max(r.limit.bytes-m.bytesTo(m.out.packets), 1)
-	}
 	m.relays.pending = append(m.relays.pending, r)
 	m.relays.settle()
 	m.stats.Relayed++
-	m.ping(m.newPacket(m.table.addr(ref), protocol.Ping), ref, r.seq)
+	m.ping(m.out.newPacket(m.table.addr(ref), protocol.Ping), ref, r.seq)
 }
 
 // nackDelay returns the time after which a relay sends a nack: 80 % of the
@@ -104,10 +101,10 @@ func (m *Machine) ackRelay(msg *wire.Message) bool {
 	if r.isCheck { // the ping was the answer
 		return true
 	}
-	m.in.limit = r.limit
-	ack := m.newPacket(r.asker, protocol.Ack)
+	m.out.setLimit(r.limit)
+	ack := m.out.newPacket(r.asker, protocol.Ack)
 	ack.Seq, ack.Target, *protocol.ViewDigest(ack) = r.askerSeq, r.target, cmp.Or(*protocol.ViewDigest(msg), r.view)
-	m.piggyback(ack)
+	m.gossip.piggyback(ack)
 	return true
 }
 
@@ -121,27 +118,27 @@ func (m *Machine) expireRelays() {
 		r := &m.relays.pending[i]
 		if !r.nacked && m.now >= r.nackAt {
 			r.nacked = true
-			m.in.limit = r.limit
-			nack := m.newPacket(r.asker, protocol.Nack)
-			nack.Seq, nack.Target = r.askerSeq, r.target
-			if r.isCheck {
-				nack.Payload = []byte(r.asker)
-			}
-			if r.limit.bytes > 0 { // leave the same space for an ack
-				m.in.limit.bytes = max(r.limit.bytes-m.cfg.MessageSize(nack), 1)
-			}
-			if !r.isCheck { // any host can request one in the name of another
-				m.piggyback(nack)
-			}
-			if r.limit.bytes > 0 { // the rest is for an ack
-				r.limit.bytes = max(r.limit.bytes-m.cfg.MessageSize(nack), 1)
-			}
-			m.in.limit = replyLimit{}
+			m.sendNack(r)
 			m.confirmByRelay(r)
 		}
 	}
 	m.relays.pending = slices.DeleteFunc(m.relays.pending, func(r relay) bool { return m.now >= r.endAt })
 	m.relays.settle()
+}
+
+// sendNack tells the asker that the target has not responded yet. An ack may
+// follow, so the two share the reply limit.
+func (m *Machine) sendNack(r *relay) {
+	nack := m.out.newPacket(r.asker, protocol.Nack)
+	nack.Seq, nack.Target = r.askerSeq, r.target
+	if r.isCheck { // without updates: any host can request one in the name of another
+		nack.Payload = []byte(r.asker)
+	} else {
+		m.out.setLimit(r.limit.less(m.cfg.MessageSize(nack)))
+		m.gossip.piggyback(nack)
+		m.out.setLimit(replyLimit{})
+	}
+	r.limit = r.limit.less(m.cfg.MessageSize(nack))
 }
 
 // relayTimedOut reports whether a recent indirect probe of a member through

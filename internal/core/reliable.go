@@ -98,11 +98,11 @@ func (m *Machine) transmit(p *reliableSend) {
 	if m.table.rows[p.ref].flags.has(streamsBlocked) {
 		inPacket = !inPacket
 	}
-	msg := m.newStream(m.table.addr(p.ref), protocol.User)
+	msg := m.out.newStream(m.table.addr(p.ref), protocol.User)
 	msg.Seq, msg.Target, *protocol.TargetEpoch(msg), msg.Payload = p.seq, p.name, p.epoch, p.payload
-	short := m.freeBytes(msg) >= 0
+	short := m.out.freeBytes(msg) >= 0
 	if inPacket && short {
-		m.out.packets[len(m.out.packets)-1].Stream = false
+		m.out.avoidStream()
 	}
 	switch {
 	case !m.cfg.Streams:
@@ -145,7 +145,7 @@ func (m *Machine) retransmit() {
 const retransmitShare = 32
 
 func (m *Machine) endReliable(p *reliableSend, kind EventKind) {
-	m.event(Event{Kind: kind, Seq: p.seq, By: p.name})
+	m.out.event(Event{Kind: kind, Seq: p.seq, By: p.name})
 	m.reliable.remove(p)
 }
 
@@ -186,7 +186,7 @@ func (m *Machine) acknowledge(from Path, msg *wire.Message, sender wire.Ref) boo
 }
 
 func (m *Machine) newReceipt(from Path, msg *wire.Message, sender wire.Ref) *wire.Message {
-	receipt := m.newResponse(from, protocol.Receipt)
+	receipt := m.out.newResponse(from, protocol.Receipt)
 	receipt.Seq, receipt.Target = msg.Seq, m.table.name(sender)
 	return receipt
 }

@@ -63,7 +63,7 @@ func (m *Machine) noteVerdict(u *wire.Update) {
 		return
 	}
 	*told = verdict{u.Epoch, u.Incarnation}
-	m.event(Event{Kind: DeclaredFailed, By: m.table.keepName(u.From)})
+	m.out.event(Event{Kind: DeclaredFailed, By: m.table.keepName(u.From)})
 }
 
 // tellVerdict tells a member that it was declared failed in an incarnation. If it
@@ -91,10 +91,10 @@ func (m *Machine) refute(before wire.Member) {
 	m.in.wrongAboutUs = true
 	m.stats.Refutations++
 	m.health.NoteSlow()
-	m.event(Event{Kind: LocalChanged, Before: before, After: m.Local(), Reason: protocol.Refuted})
+	m.out.event(Event{Kind: LocalChanged, Before: before, After: m.Local(), Reason: protocol.Refuted})
 	u := m.claim(wire.Self)
 	u.From = m.reach.witness
-	m.disseminate(u)
+	m.gossip.disseminate(u)
 }
 
 // startEpoch starts another epoch without a restart, because an update about
@@ -124,12 +124,12 @@ func (m *Machine) reportConflict(addr string, epoch uint64) {
 	}
 	m.conflict.nextAt = m.now + m.ProbeInterval
 	m.conflict.epoch = epoch
-	m.event(Event{
+	m.out.event(Event{
 		Kind: Conflicted, Before: m.Local(),
 		After: wire.Member{Name: m.cfg.Name, Addr: addr, Epoch: epoch, State: wire.Alive},
 	})
 	if addr != "" {
-		m.addUpdate(m.newPacket(addr, protocol.Gossip), m.claim(wire.Self))
+		m.out.addUpdate(m.out.newPacket(addr, protocol.Gossip), m.claim(wire.Self))
 	}
 }
 
@@ -139,7 +139,7 @@ func (m *Machine) reportConflict(addr string, epoch uint64) {
 func (m *Machine) receiveFromNamesake(from Path, msg *wire.Message) {
 	switch msg.Kind {
 	case protocol.Sync:
-		m.newResponse(from, protocol.SyncReply).Seq = msg.Seq
+		m.out.newResponse(from, protocol.SyncReply).Seq = msg.Seq
 	case protocol.SyncReply:
 		m.failJoin(from, msg.Seq, m.cfg.Name)
 	}
@@ -202,13 +202,13 @@ func (m *Machine) changeIdentity(alter func(*Identity)) {
 		m.probation.identity = m.table.keepIdentity(identity)
 		return
 	}
-	m.advance(m.table.keepIdentity(identity))
-	m.event(Event{Kind: LocalChanged, Before: before, After: m.Local(), Reason: protocol.Announced})
-	m.disseminate(m.claim(wire.Self))
+	m.nextIncarnation(m.table.keepIdentity(identity))
+	m.out.event(Event{Kind: LocalChanged, Before: before, After: m.Local(), Reason: protocol.Announced})
+	m.gossip.disseminate(m.claim(wire.Self))
 }
 
-// advance gives the local member an identity and the next incarnation.
-func (m *Machine) advance(identity *Identity) {
+// nextIncarnation gives the local member an identity and the next incarnation.
+func (m *Machine) nextIncarnation(identity *Identity) {
 	m.table.setSelf(identity, m.table.self().incarnation+1)
 	if m.table.self().incarnation >= maxIncarnation {
 		m.startEpoch(identity.Epoch + 1)

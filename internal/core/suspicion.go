@@ -172,7 +172,7 @@ func (m *Machine) confirm(ref wire.Ref, accuser string) {
 		s.deadline = max(s.deadline, s.calledAt+m.ProbeTimeout)
 	}
 	m.schedule(s)
-	m.disseminate(wire.Update{Member: m.table.member(ref), From: accuser})
+	m.gossip.disseminate(wire.Update{Member: m.table.member(ref), From: accuser})
 }
 
 // expireSuspicions declares the suspects failed that did not refute in time.
@@ -210,7 +210,7 @@ func (m *Machine) expireSuspicions() {
 // if many members failed, all of them may have gone to those.
 func (m *Machine) seekAccuser(s *suspicion) {
 	if slices.Contains(s.accusers, m.cfg.Name) {
-		m.disseminate(wire.Update{Member: m.table.member(s.ref), From: m.cfg.Name})
+		m.gossip.disseminate(wire.Update{Member: m.table.member(s.ref), From: m.cfg.Name})
 		return
 	}
 	if s.unproven <= maxUnproven || m.fewWitnesses() { // later, the probe of the period has to do
@@ -256,12 +256,12 @@ func (m *Machine) lastCall(s *suspicion) {
 	}
 	for _, ref := range m.pickRelays(1, s.ref) {
 		if m.blocksPackets(ref) {
-			m.addUpdate(m.pingStream(ref, m.nextSeq()), m.claim(s.ref))
+			m.out.addUpdate(m.pingStream(ref, m.nextSeq()), m.claim(s.ref))
 			continue
 		}
-		msg := m.newPacketFor(ref, protocol.PingReq)
+		msg := m.out.newPacketFor(ref, protocol.PingReq)
 		msg.Seq, msg.Target = m.nextSeq(), m.table.name(s.ref)
-		m.piggyback(msg)
+		m.gossip.piggyback(msg)
 	}
 }
 
@@ -278,7 +278,7 @@ const maxUnproven = 4
 // notifySuspect sends the suspicion directly to the suspect, so that it can
 // refute within a round trip. Gossip may reach it last.
 func (m *Machine) notifySuspect(ref wire.Ref) {
-	if !m.addUpdate(m.newPacketFor(ref, protocol.Gossip), m.claim(ref)) {
+	if !m.out.addUpdate(m.out.newPacketFor(ref, protocol.Gossip), m.claim(ref)) {
 		m.out.retract()
 	}
 }

@@ -48,7 +48,7 @@ func TestRefutationTime(t *testing.T) {
 		{1024, 1, 500 * time.Millisecond, 7500 * time.Millisecond},
 		{4, 1, 0, 7 * time.Second},
 	} {
-		m := Machine{Params: Params{Timing: Timing{ProbeInterval: time.Second, GossipInterval: test.gossip, GossipFanout: 3, SuspicionMult: test.mult}}}
+		m := Machine{env: env{Params: Params{Timing: Timing{ProbeInterval: time.Second, GossipInterval: test.gossip, GossipFanout: 3, SuspicionMult: test.mult}}}}
 		m.table.live = test.n
 		if got := m.suspicionTimeout(); got != test.want {
 			t.Errorf("%+v: %v", test, got)
@@ -59,7 +59,7 @@ func TestRefutationTime(t *testing.T) {
 // Memberlist's 4·max(1, log10 n) protocol periods.
 func TestLeastSuspicion(t *testing.T) {
 	for n, want := range map[int]time.Duration{1: 4 * time.Second, 10: 4 * time.Second, 100: 8 * time.Second, 1000: 12 * time.Second} {
-		m := Machine{Params: LAN()}
+		m := Machine{env: env{Params: LAN()}}
 		m.LeastSuspicion, m.table.live = 4*time.Second, n
 		if got := m.suspicionTimeout(); got < want || got > want+time.Millisecond {
 			t.Errorf("%d members: %v, want %v", n, got, want)

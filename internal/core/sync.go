@@ -58,7 +58,7 @@ func (m *Machine) receiveSync(from Path, msg *wire.Message) {
 		m.respondWithRows(from, msg)
 		return
 	}
-	reply := m.newResponse(from, protocol.SyncReply)
+	reply := m.out.newResponse(from, protocol.SyncReply)
 	reply.Seq = msg.Seq
 	switch {
 	case *protocol.FirstRow(msg) == 0 && !m.in.newcomer && !m.Guest && m.overloaded():
@@ -106,15 +106,15 @@ func (m *Machine) addTable(msg *wire.Message) {
 // addPage adds as many rows as fit into the packet, and returns the first row
 // of the next page, or 0 at the end. The first row is the local member.
 func (m *Machine) addPage(msg *wire.Message, cursor uint32) uint32 {
-	room := m.freeBytes(msg)
+	room := m.out.freeBytes(msg)
 	for i := uint64(cursor); i < uint64(len(m.table.rows)); i++ {
 		ref := wire.Ref(i)
 		if !m.table.known(ref) || m.table.unsettled(ref) {
 			continue
 		}
 		u := m.claim(ref)
-		size := m.size(u)
-		if size > m.maxClaim {
+		size := m.out.size(u)
+		if size > m.out.maxUpdate {
 			m.stats.ClaimsOversized++ // too large for any page
 			continue
 		}
@@ -133,14 +133,14 @@ func (m *Machine) addPage(msg *wire.Message, cursor uint32) uint32 {
 // anybody could read the list.
 func (m *Machine) receiveVisit(from Path, msg *wire.Message) {
 	if reason := m.refusalReason(msg); reason != "" {
-		answer := m.newResponse(from, protocol.Refusal)
+		answer := m.out.newResponse(from, protocol.Refusal)
 		answer.Seq, answer.Payload = msg.Seq, []byte(reason[:min(len(reason), protocol.MaxReasonBytes)])
 		m.stats.Refusals++
-		m.event(Event{Kind: Refused, After: wire.Member{Name: m.table.keepName(msg.Sender.Name), Addr: announcedAddr(from, msg)}, Text: reason})
+		m.out.event(Event{Kind: Refused, After: wire.Member{Name: m.table.keepName(msg.Sender.Name), Addr: announcedAddr(from, msg)}, Text: reason})
 		return
 	}
 	m.stats.SyncsAnswered++
-	reply := m.newResponse(from, protocol.SyncReply)
+	reply := m.out.newResponse(from, protocol.SyncReply)
 	reply.Seq = msg.Seq
 	m.addTable(reply)
 }

@@ -24,7 +24,7 @@ func (m *Machine) receiveUser(from Path, msg *wire.Message) {
 	if msg.Seq != 0 && !m.acknowledge(from, msg, ref) {
 		return
 	}
-	m.event(Event{Kind: Delivered, By: m.table.name(ref), After: m.table.member(ref), Payload: msg.Payload})
+	m.out.event(Event{Kind: Delivered, By: m.table.name(ref), After: m.table.member(ref), Payload: msg.Payload})
 }
 
 // Send sends a payload to a member once, without an acknowledgement. It returns
@@ -35,7 +35,7 @@ func (m *Machine) Send(now time.Duration, name string, payload []byte) bool {
 	if !ok {
 		return false
 	}
-	msg := m.newPacket(m.table.addr(ref), protocol.User)
+	msg := m.out.newPacket(m.table.addr(ref), protocol.User)
 	msg.Target, *protocol.TargetEpoch(msg), msg.Payload = m.table.name(ref), m.table.rows[ref].identity.Epoch, payload
 	return true
 }
@@ -63,7 +63,7 @@ func (m *Machine) addAckPayload(ack *wire.Message, from Path) {
 		return // the payload is about the round trip, and only packets measure that
 	}
 	ack.Payload = m.ackPayload
-	if m.freeBytes(ack) < 0 {
+	if m.out.freeBytes(ack) < 0 {
 		ack.Payload = nil
 		m.stats.PayloadsShed++
 	}
@@ -78,7 +78,7 @@ func (m *Machine) reportPing(ref wire.Ref, took time.Duration, payload []byte) {
 		payload = nil
 		m.stats.PayloadsShed++
 	}
-	m.event(Event{Kind: Pinged, After: m.table.member(ref), Took: took, Payload: payload})
+	m.out.event(Event{Kind: Pinged, After: m.table.member(ref), Took: took, Payload: payload})
 }
 
 // The state of the users becomes the same on all members. The Machine decides
@@ -93,7 +93,7 @@ func (m *Machine) startStateExchange() {
 	}
 	m.next.exchange = m.now + m.syncInterval()
 	for _, ref := range m.pick(1, wire.ForSync, wire.Self) {
-		m.event(Event{Kind: StateDue, After: m.table.member(ref)})
+		m.out.event(Event{Kind: StateDue, After: m.table.member(ref)})
 	}
 }
 
@@ -106,7 +106,7 @@ func (m *Machine) receiveUserState(from Path, msg *wire.Message) {
 		m.stats.MessagesRefused++
 		return
 	}
-	reply := m.newResponse(from, protocol.UserStateReply)
+	reply := m.out.newResponse(from, protocol.UserStateReply)
 	reply.Seq, reply.Target, reply.Payload = msg.Seq, m.table.name(ref), msg.Payload
 	*protocol.StateStage(reply) = *protocol.StateStage(msg)
 	*protocol.StateDigest(reply) = *protocol.StateDigest(msg)

@@ -1,0 +1,64 @@
+package core
+
+import (
+	"math/rand/v2"
+	"time"
+
+	"github.com/swim-go/swim/internal/protocol"
+	"github.com/swim-go/swim/wire"
+)
+
+// env is the little that the Machine shares with all its parts: the settings,
+// the time, one sequence of request numbers, one of random numbers, the counters
+// and the sender of the message in hand. It has no state of the protocol.
+type env struct {
+	Params
+	cfg   Config
+	born  time.Duration
+	now   time.Duration
+	seq   uint32
+	rng   *rand.Rand
+	stats Stats
+	in    input
+}
+
+// input describes the sender of the message that the Machine is processing. It
+// is empty during a tick or a command.
+type input struct {
+	sender   string   // refers to the packet
+	from     wire.Ref // of the sender, or wire.Self if it was no live member before this message
+	newcomer bool     // the sender was no live member before this message
+	refusal  error    // the reason for which an update of the sender about itself is not admitted
+
+	aboutUs      bool // an update was about this node
+	wrongAboutUs bool // such an update was wrong; the response corrects it
+	accused      bool // such an update said that this node is suspect or has failed
+}
+
+func newEnv(cfg Config, now time.Duration) env {
+	rng := rand.New(rand.NewPCG(cfg.Seed, cfg.Seed^0x9e3779b97f4a7c15))
+	return env{Params: cfg.Params, cfg: cfg, born: now, now: now, rng: rng, seq: rng.Uint32() % protocol.FirstWatchSeq}
+}
+
+// advance begins an input at a time. A clock that runs backwards would extend
+// all deadlines, so the time never decreases.
+func (e *env) advance(now time.Duration) { e.now, e.in = max(now, e.now), input{} }
+
+// nextSeq returns the number for another request.
+func (e *env) nextSeq() uint32 {
+	if e.seq++; e.seq >= protocol.FirstWatchSeq {
+		e.seq = 1 // 0 means that there is no request
+	}
+	return e.seq
+}
+
+// jitter returns a random part of d.
+func (e *env) jitter(d time.Duration) time.Duration {
+	if d <= 0 {
+		return 0
+	}
+	return time.Duration(e.rng.Int64N(int64(d)))
+}
+
+// noDeadline is later than all times.
+const noDeadline = time.Duration(1<<63 - 1)

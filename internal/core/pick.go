@@ -1,0 +1,76 @@
+package core
+
+import "github.com/swim-go/swim/wire"
+
+// picker chooses members to send to. The parts of the Machine leave that to the
+// detector, which knows the members that are likely to respond.
+type picker interface {
+	pick(n int, purpose wire.Purpose, except wire.Ref) []wire.Ref
+}
+
+// pick returns up to n members from the Selector. It drops invalid ones. The
+// result is valid until the next call.
+func (m *Machine) pick(n int, purpose wire.Purpose, except wire.Ref) []wire.Ref {
+	if n <= 0 {
+		return nil
+	}
+	if m.inOutage() {
+		return m.pickResponsive(n, purpose, except)
+	}
+	m.scratch.picked = m.cfg.Selector.Pick(m.scratch.picked[:0], n, purpose, except, m.rng)
+	kept := m.scratch.picked[:0]
+	for _, ref := range m.scratch.picked {
+		if !m.table.peer(ref) || ref == except || len(kept) == n {
+			m.stats.SelectorFaults++
+			continue
+		}
+		kept = append(kept, ref)
+	}
+	return kept
+}
+
+// pickResponsive is pick during an outage. The member that this node heard last
+// comes first, and those that are probably dead come last.
+func (m *Machine) pickResponsive(n int, purpose wire.Purpose, except wire.Ref) []wire.Ref {
+	sampled := max(sampleEach, 2*n)
+	m.pickAmong(sampled, n, purpose, except)
+	if sampled < m.table.peers() && (len(m.scratch.best) < n || m.rank(m.scratch.best[n-1]) > 0) {
+		m.pickAmong(m.table.peers(), n, purpose, except)
+	}
+	return m.scratch.best
+}
+
+// sampleEach is the number of members among which the responsive ones are first
+// looked for. There may be thousands, and each suspect needs a relay.
+const sampleEach = 256
+
+// pickAmong picks the best n of some members.
+func (m *Machine) pickAmong(sampled, n int, purpose wire.Purpose, except wire.Ref) {
+	heard := m.health.LastSender()
+	m.scratch.picked = m.cfg.Selector.Pick(append(m.scratch.picked[:0], heard), min(sampled, m.table.peers()), purpose, except, m.rng)
+	best := m.scratch.best[:0]
+	for rank := range ranks {
+		for i, ref := range m.scratch.picked {
+			if len(best) == n {
+				break
+			}
+			if m.table.peer(ref) && ref != except && (i == 0 || ref != heard) && m.rank(ref) == rank {
+				best = append(best, ref)
+			}
+		}
+	}
+	m.scratch.best = best
+}
+
+// ranks is the number of values of rank.
+const ranks = 3
+
+func (m *Machine) rank(ref wire.Ref) int {
+	switch r := &m.table.rows[ref]; {
+	case r.refuses:
+		return 2
+	case r.state == wire.Suspect:
+		return 1
+	}
+	return 0
+}

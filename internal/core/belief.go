@@ -162,7 +162,7 @@ func (m *Machine) setState(ref wire.Ref, u *wire.Update, reason protocol.Reason,
 	m.updateSelector(ref, &before, &after)
 	m.noteNeighbour(ref)
 	if !protocol.Live(after.State) || before.Epoch != after.Epoch {
-		m.forsake()
+		m.messages.forsake()
 	}
 	if after.State == wire.Suspect {
 		m.startSuspicion(ref, by)

@@ -50,7 +50,7 @@ func (m *Machine) notePackets(ref wire.Ref, blocked bool) {
 		return
 	}
 	for i := 0; blocked && i < secondPings && !m.health.PacketsBlocked(); i++ {
-		m.ping(m.out.newPacket(m.table.addr(ref), protocol.Ping), ref, m.nextSeq())
+		m.ping(ref, m.nextSeq())
 	}
 }
 
@@ -71,12 +71,7 @@ func (m *Machine) countStreamAck() {
 // pingStream pings a member over a stream. The ping has no updates from the
 // Disseminator, because the member may be gone.
 func (m *Machine) pingStream(ref wire.Ref, seq uint32) *wire.Message {
-	msg := m.out.newStream(m.table.addr(ref), protocol.Ping)
-	msg.Seq, msg.Target, *protocol.ViewDigest(msg) = seq, m.table.name(ref), m.digest()
-	if m.table.rows[ref].state == wire.Suspect {
-		m.out.addUpdate(msg, m.claim(ref))
-	}
-	return msg
+	return m.newPing(ref, seq, true)
 }
 
 // sendUpdate sends a member an update that gossip does not carry. Where packets

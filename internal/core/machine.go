@@ -39,10 +39,7 @@ type Machine struct {
 	responses  responses
 	questions  questions
 	agreement  agreement
-	reliable   *reliableQueue
-
-	pings      []userPing
-	ackPayload []byte
+	messages   messages
 	gossip     gossip
 	receiver   uint32 // protocol.NameHash of the local name
 }
@@ -85,6 +82,7 @@ func New(cfg Config, now time.Duration) *Machine {
 	}
 	m.out = newOutbox(&m.cfg, &m.table)
 	m.gossip = newGossip(&m.env, &m.table, &m.out, &m.health, m)
+	m.messages = messages{env: &m.env, table: &m.table, out: &m.out, detector: m}
 	return m
 }
 
@@ -130,9 +128,9 @@ func (m *Machine) Receive(now time.Duration, from Path, msg *wire.Message) {
 	case protocol.Comparison:
 		m.receiveComparison(from, msg)
 	case protocol.User:
-		m.receiveUser(from, msg)
+		m.messages.receive(from, msg)
 	case protocol.Receipt:
-		m.receiveReceipt(msg)
+		m.messages.receiveReceipt(msg)
 	case protocol.Refusal:
 		m.receiveRefusal(from, msg)
 	case protocol.UserState:
@@ -164,14 +162,14 @@ func (m *Machine) Tick(now time.Duration) {
 	m.sweep()
 	m.reconnect()
 	m.gossip.tick()
-	m.retransmit()
+	m.messages.tick()
 }
 
 // Deadline returns the time at which Tick next has work.
 func (m *Machine) Deadline() time.Duration {
 	return min(m.next.deadline(), m.gossip.deadline(), m.probe.deadline(), m.outage.deadline(), m.solitude.deadline(),
 		m.relays.deadline(), m.suspicions.deadline(), m.comparison.deadline(),
-		m.joins.deadline(), m.departure.deadline(), m.probation.deadline(), m.reach.deadline(), m.reliable.deadline())
+		m.joins.deadline(), m.departure.deadline(), m.probation.deadline(), m.reach.deadline(), m.messages.deadline())
 }
 
 // Packets returns the messages to send after the last input.

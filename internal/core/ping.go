@@ -19,39 +19,74 @@ type userPing struct {
 	sentAt time.Duration
 }
 
-// Ping pings a live member in one packet. An event Acknowledged follows if the
-// member itself responds. It returns false if there is no such member.
-func (m *Machine) Ping(now time.Duration, name string) (seq uint32, known bool) {
-	m.begin(now)
-	ref, ok := m.table.findPeer(name)
+// ping is Machine.Ping.
+func (ms *messages) ping(name string) (seq uint32, known bool) {
+	ref, ok := ms.table.findPeer(name)
 	if !ok {
 		return 0, false
 	}
-	if len(m.pings) >= MaxPings {
-		m.pings = slices.Delete(m.pings, 0, 1)
+	if len(ms.pings) >= MaxPings {
+		ms.pings = slices.Delete(ms.pings, 0, 1)
 	}
-	target := m.table.member(ref)
-	p := userPing{m.nextSeq(), target.Name, m.now}
-	m.pings = append(m.pings, p)
-	m.ping(m.out.newPacket(target.Addr, protocol.Ping), ref, p.seq)
+	target := ms.table.member(ref)
+	p := userPing{ms.nextSeq(), target.Name, ms.now}
+	ms.pings = append(ms.pings, p)
+	ms.detector.ping(ref, p.seq)
 	return p.seq, true
 }
 
-// StopPing ends a ping without an event.
-func (m *Machine) StopPing(now time.Duration, seq uint32) {
-	m.begin(now)
-	m.pings = slices.DeleteFunc(m.pings, func(p userPing) bool { return p.seq == seq })
+func (ms *messages) stopPing(seq uint32) {
+	ms.pings = slices.DeleteFunc(ms.pings, func(p userPing) bool { return p.seq == seq })
 }
 
-func (m *Machine) ackPing(from Path, msg *wire.Message) bool {
-	i := slices.IndexFunc(m.pings, func(p userPing) bool {
+// receiveAck reports whether an ack is the response to a ping of the user.
+func (ms *messages) receiveAck(from Path, msg *wire.Message) bool {
+	i := slices.IndexFunc(ms.pings, func(p userPing) bool {
 		return p.seq == msg.Seq && p.name == msg.Sender.Name && p.name == protocol.AckTarget(msg)
 	})
 	if i < 0 || from.Stream {
 		return false
 	}
-	p := m.pings[i]
-	m.pings = slices.Delete(m.pings, i, i+1)
-	m.out.event(Event{Kind: Acknowledged, By: p.name, Seq: p.seq, Took: m.now - p.sentAt})
+	p := ms.pings[i]
+	ms.pings = slices.Delete(ms.pings, i, i+1)
+	ms.out.event(Event{Kind: Acknowledged, By: p.name, Seq: p.seq, Took: ms.now - p.sentAt})
 	return true
+}
+
+// An ack can carry a short payload of the user. It needs no packet of its own.
+// It is the one from the last SetAckPayload, because an ack must not wait for
+// the user.
+
+// MaxAckPayloadBytes is the maximum size of the payload of an ack. It leaves
+// most of the packet to updates.
+const MaxAckPayloadBytes = 256
+
+func (ms *messages) setAckPayload(payload []byte) {
+	ms.ackPayload = slices.Clone(payload[:min(len(payload), MaxAckPayloadBytes)])
+}
+
+// addAckPayload adds the payload to an ack, after the updates that the sender
+// of the ping needs, and before the piggybacked ones. The response to an
+// unknown address may have no space for it.
+func (ms *messages) addAckPayload(ack *wire.Message, from Path) {
+	if len(ms.ackPayload) == 0 || from.Stream {
+		return // the payload is about the round trip, and only packets measure that
+	}
+	ack.Payload = ms.ackPayload
+	if ms.out.freeBytes(ack) < 0 {
+		ack.Payload = nil
+		ms.stats.PayloadsShed++
+	}
+}
+
+// reportPing reports the response of a member to a direct ping.
+func (ms *messages) reportPing(ref wire.Ref, took time.Duration, payload []byte) {
+	if !ms.cfg.Pings {
+		return
+	}
+	if len(payload) > MaxAckPayloadBytes && !ms.Guest { // malformed, but the member is alive
+		payload = nil
+		ms.stats.PayloadsShed++
+	}
+	ms.out.event(Event{Kind: Pinged, After: ms.table.member(ref), Took: took, Payload: payload})
 }

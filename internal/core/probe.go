@@ -89,18 +89,24 @@ func (m *Machine) newProbe(ref wire.Ref) probe {
 	}
 	p.endAt = p.relayAt + m.health.Patience(m.ProbeTimeout)
 	m.stats.Probes++
-	m.ping(m.out.newPacket(target.Addr, protocol.Ping), ref, p.seq)
+	m.ping(ref, p.seq)
 	return p
 }
 
-// ping completes a ping. It tells a suspect that it is one, so that the ack can
+// ping pings a member in a packet.
+func (m *Machine) ping(ref wire.Ref, seq uint32) {
+	m.gossip.piggyback(m.newPing(ref, seq, false))
+}
+
+// newPing starts a ping. It tells a suspect that it is one, so that the ack can
 // refute that (Lifeguard's buddy system).
-func (m *Machine) ping(msg *wire.Message, ref wire.Ref, seq uint32) {
+func (m *Machine) newPing(ref wire.Ref, seq uint32, stream bool) *wire.Message {
+	msg := m.out.newMessage(m.table.addr(ref), protocol.Ping, stream)
 	msg.Seq, msg.Target, *protocol.ViewDigest(msg) = seq, m.table.name(ref), m.digest()
 	if m.table.rows[ref].state == wire.Suspect {
 		m.out.addUpdate(msg, m.claim(ref))
 	}
-	m.gossip.piggyback(msg)
+	return msg
 }
 
 // advanceProbe starts the next step of a pending probe if it is due.
@@ -279,7 +285,7 @@ func (m *Machine) receiveAck(from Path, msg *wire.Message) {
 	if !from.Stream {
 		m.notePackets(m.in.from, false)
 	}
-	if !m.ackProbe(from, msg) && !m.ackRelay(msg) && !m.ackDeparture(msg) && !m.ackPing(from, msg) && msg.Seq < protocol.FirstWatchSeq {
+	if !m.ackProbe(from, msg) && !m.ackRelay(msg) && !m.ackDeparture(msg) && !m.messages.receiveAck(from, msg) && msg.Seq < protocol.FirstWatchSeq {
 		m.noteLate(from, msg.Seq)
 	}
 }
@@ -318,7 +324,7 @@ func (m *Machine) ackProbe(from Path, msg *wire.Message) bool {
 			delete(m.witnesses, p.ref)
 			if !p.repeated { // otherwise it is unknown to which ping the ack responds
 				m.table.rows[p.ref].observe(m.now - p.began)
-				m.reportPing(p.ref, m.now-p.began, msg.Payload)
+				m.messages.reportPing(p.ref, m.now-p.began, msg.Payload)
 			}
 		}
 		m.noteAgreement(p.ref, view)
@@ -413,7 +419,7 @@ func (m *Machine) unsent(seq uint32) {
 		p.unsent++
 	}
 	m.failNotice(seq, false)
-	m.retrySoon(seq)
+	m.messages.retrySoon(seq)
 }
 
 // noteLate counts a response that no request waits for. One over a stream is no

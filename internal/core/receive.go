@@ -98,7 +98,7 @@ func (m *Machine) receivePing(from Path, msg *wire.Message) {
 		m.listNewer(msg.Updates)
 		m.addRows(ack, true)
 	}
-	m.addAckPayload(ack, from)
+	m.messages.addAckPayload(ack, from)
 	m.gossip.piggyback(ack)
 	if ref, ok := m.table.find(msg.Sender.Name); ok && m.table.is(ref, msg.Sender.Name, msg.Sender.Epoch) && m.table.peer(ref) {
 		m.compareDigest(ref, *protocol.ViewDigest(msg))

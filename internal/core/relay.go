@@ -77,7 +77,7 @@ func (m *Machine) receivePingReq(from Path, msg *wire.Message) {
 	m.relays.pending = append(m.relays.pending, r)
 	m.relays.settle()
 	m.stats.Relayed++
-	m.ping(m.out.newPacket(m.table.addr(ref), protocol.Ping), ref, r.seq)
+	m.ping(ref, r.seq)
 }
 
 // nackDelay returns the time after which a relay sends a nack: 80 % of the

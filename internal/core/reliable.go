@@ -29,7 +29,7 @@ type receivedID struct {
 
 // reliableQueue holds the payloads without a receipt, and the IDs of the
 // received ones. It is nil until it is needed. There may be thousands of them, so
-// only retransmit looks at all.
+// only tick looks at all.
 type reliableQueue struct {
 	pending []reliableSend // in any order
 	bySeq   map[uint32]int // the indexes of pending
@@ -50,93 +50,86 @@ const (
 	SendTimeout = 30 * time.Second
 )
 
-// SendReliable sends a payload to a member until it is acknowledged. Then, or
-// when it fails, there is an event Acknowledged, NotTaken or Undelivered with
-// the returned number, unless Recall was called. It returns known = false if no
-// live member has that name, and queued = false if the queue is full. The
-// payload must not change until the end.
-func (m *Machine) SendReliable(now time.Duration, name string, payload []byte) (seq uint32, known, queued bool) {
-	m.begin(now)
-	ref, ok := m.table.findPeer(name)
+// sendReliable is Machine.SendReliable.
+func (ms *messages) sendReliable(name string, payload []byte) (seq uint32, known, queued bool) {
+	ref, ok := ms.table.findPeer(name)
 	if !ok {
 		return 0, false, false
 	}
-	m.makeReliable()
-	if len(m.reliable.pending) >= maxReliable {
+	ms.makeReliable()
+	if len(ms.reliable.pending) >= maxReliable {
 		return 0, true, false
 	}
 	p := reliableSend{
-		seq: m.nextSeq(), ref: ref, name: m.table.name(ref), epoch: m.table.rows[ref].identity.Epoch,
-		payload: payload, endAt: m.now + SendTimeout,
+		seq: ms.nextSeq(), ref: ref, name: ms.table.name(ref), epoch: ms.table.rows[ref].identity.Epoch,
+		payload: payload, endAt: ms.now + SendTimeout,
 	}
-	m.transmit(&p)
-	m.reliable.bySeq[p.seq] = len(m.reliable.pending)
-	m.reliable.pending = append(m.reliable.pending, p)
-	m.reliable.expect(p.retryAt)
+	ms.transmit(&p)
+	ms.reliable.bySeq[p.seq] = len(ms.reliable.pending)
+	ms.reliable.pending = append(ms.reliable.pending, p)
+	ms.reliable.expect(p.retryAt)
 	return p.seq, true, true
 }
 
-// makeReliable creates the queue if there is none.
-func (m *Machine) makeReliable() {
-	if m.reliable == nil {
-		m.reliable = &reliableQueue{due: noDeadline, bySeq: make(map[uint32]int)}
+func (ms *messages) recall(seq uint32) {
+	if p := ms.reliable.find(seq); p != nil {
+		ms.reliable.remove(p)
 	}
 }
 
-// Recall ends a SendReliable without an event. The payload may have arrived.
-func (m *Machine) Recall(now time.Duration, seq uint32) {
-	m.begin(now)
-	if p := m.reliable.find(seq); p != nil {
-		m.reliable.remove(p)
+// makeReliable creates the queue if there is none.
+func (ms *messages) makeReliable() {
+	if ms.reliable == nil {
+		ms.reliable = &reliableQueue{due: noDeadline, bySeq: make(map[uint32]int)}
 	}
 }
 
 // transmit sends a payload over a stream, because it may be long. Every second
 // time it goes in a packet if it fits: the network may block streams.
-func (m *Machine) transmit(p *reliableSend) {
+func (ms *messages) transmit(p *reliableSend) {
 	inPacket := p.tries%2 == 1
-	if m.table.rows[p.ref].flags.has(streamsBlocked) {
+	if ms.table.rows[p.ref].flags.has(streamsBlocked) {
 		inPacket = !inPacket
 	}
-	msg := m.out.newStream(m.table.addr(p.ref), protocol.User)
+	msg := ms.out.newStream(ms.table.addr(p.ref), protocol.User)
 	msg.Seq, msg.Target, *protocol.TargetEpoch(msg), msg.Payload = p.seq, p.name, p.epoch, p.payload
-	short := m.out.freeBytes(msg) >= 0
+	short := ms.out.freeBytes(msg) >= 0
 	if inPacket && short {
-		m.out.avoidStream()
+		ms.out.avoidStream()
 	}
 	switch {
-	case !m.cfg.Streams:
-		p.retryAt = m.now + m.ProbeTimeout
+	case !ms.cfg.Streams:
+		p.retryAt = ms.now + ms.ProbeTimeout
 	case short:
-		p.retryAt = m.now + 2*m.ProbeTimeout<<min(p.tries, 2)
+		p.retryAt = ms.now + 2*ms.ProbeTimeout<<min(p.tries, 2)
 	default: // it may take long
-		p.retryAt = m.now + 2*m.ProbeTimeout<<min(p.tries, 5)
+		p.retryAt = ms.now + 2*ms.ProbeTimeout<<min(p.tries, 5)
 	}
 	p.tries++
 }
 
-// retransmit sends payloads again that were not acknowledged in time.
-func (m *Machine) retransmit() {
-	if m.reliable == nil || m.now < m.reliable.deadline() {
+// tick sends payloads again that were not acknowledged in time.
+func (ms *messages) tick() {
+	if ms.reliable == nil || ms.now < ms.reliable.deadline() {
 		return
 	}
 	due := noDeadline
-	for i := len(m.reliable.pending) - 1; i >= 0; i-- { // the last one takes the place of one that ends
-		p := &m.reliable.pending[i]
+	for i := len(ms.reliable.pending) - 1; i >= 0; i-- { // the last one takes the place of one that ends
+		p := &ms.reliable.pending[i]
 		switch {
-		case m.now >= p.endAt || !m.table.is(p.ref, p.name, p.epoch) || !m.table.peer(p.ref):
-			m.endReliable(p, Undelivered)
+		case ms.now >= p.endAt || !ms.table.is(p.ref, p.name, p.epoch) || !ms.table.peer(p.ref):
+			ms.endReliable(p, Undelivered)
 			continue
-		case m.now >= p.retryAt:
-			m.transmit(p)
+		case ms.now >= p.retryAt:
+			ms.transmit(p)
 		}
 		due = min(due, p.retryAt, p.endAt)
 	}
 	// Thousands may be due one after the other. Those of a short time are looked at
 	// together.
-	m.reliable.due = max(due, m.now+m.ProbeTimeout/retransmitShare)
+	ms.reliable.due = max(due, ms.now+ms.ProbeTimeout/retransmitShare)
 	if due == noDeadline {
-		m.reliable.due = noDeadline
+		ms.reliable.due = noDeadline
 	}
 }
 
@@ -144,9 +137,9 @@ func (m *Machine) retransmit() {
 // again too late.
 const retransmitShare = 32
 
-func (m *Machine) endReliable(p *reliableSend, kind EventKind) {
-	m.out.event(Event{Kind: kind, Seq: p.seq, By: p.name})
-	m.reliable.remove(p)
+func (ms *messages) endReliable(p *reliableSend, kind EventKind) {
+	ms.out.event(Event{Kind: kind, Seq: p.seq, By: p.name})
+	ms.reliable.remove(p)
 }
 
 // forsakeAfter is the number of protocol periods after which the messages to a member
@@ -154,40 +147,40 @@ func (m *Machine) endReliable(p *reliableSend, kind EventKind) {
 const forsakeAfter = 5
 
 // forsake ends the messages to a member that is gone, unless it returns soon.
-func (m *Machine) forsake() {
-	if m.reliable != nil && len(m.reliable.pending) > 0 {
-		m.reliable.expect(m.now + forsakeAfter*m.ProbeInterval)
+func (ms *messages) forsake() {
+	if ms.reliable != nil && len(ms.reliable.pending) > 0 {
+		ms.reliable.expect(ms.now + forsakeAfter*ms.ProbeInterval)
 	}
 }
 
 // retrySoon retries a payload whose stream has failed.
-func (m *Machine) retrySoon(seq uint32) {
-	if p := m.reliable.find(seq); p != nil {
-		p.retryAt = min(p.retryAt, m.now+m.ProbeTimeout)
-		m.reliable.expect(p.retryAt)
+func (ms *messages) retrySoon(seq uint32) {
+	if p := ms.reliable.find(seq); p != nil {
+		p.retryAt = min(p.retryAt, ms.now+ms.ProbeTimeout)
+		ms.reliable.expect(p.retryAt)
 	}
 }
 
 // acknowledge sends a receipt and reports whether the payload is new. If the
 // node has no space for it, there is no receipt, and the sender tries again.
-func (m *Machine) acknowledge(from Path, msg *wire.Message, sender wire.Ref) bool {
-	m.makeReliable()
-	id := receivedID{m.table.name(sender), msg.Sender.Epoch, msg.Seq}
-	_, again := m.reliable.seen[id]
+func (ms *messages) acknowledge(from Path, msg *wire.Message, sender wire.Ref) bool {
+	ms.makeReliable()
+	id := receivedID{ms.table.name(sender), msg.Sender.Epoch, msg.Seq}
+	_, again := ms.reliable.seen[id]
 	if !again {
-		if m.cfg.Busy != nil && m.cfg.Busy() {
-			m.stats.MessagesRefused++
+		if ms.cfg.Busy != nil && ms.cfg.Busy() {
+			ms.stats.MessagesRefused++
 			return false
 		}
-		m.reliable.remember(id)
+		ms.reliable.remember(id)
 	}
-	m.newReceipt(from, msg, sender)
+	ms.newReceipt(from, msg, sender)
 	return !again
 }
 
-func (m *Machine) newReceipt(from Path, msg *wire.Message, sender wire.Ref) *wire.Message {
-	receipt := m.out.newResponse(from, protocol.Receipt)
-	receipt.Seq, receipt.Target = msg.Seq, m.table.name(sender)
+func (ms *messages) newReceipt(from Path, msg *wire.Message, sender wire.Ref) *wire.Message {
+	receipt := ms.out.newResponse(from, protocol.Receipt)
+	receipt.Seq, receipt.Target = msg.Seq, ms.table.name(sender)
 	return receipt
 }
 
@@ -206,15 +199,15 @@ func (q *reliableQueue) remember(id receivedID) {
 }
 
 // receiveReceipt ends the transmission of a payload that has arrived.
-func (m *Machine) receiveReceipt(msg *wire.Message) {
-	p := m.reliable.find(msg.Seq)
+func (ms *messages) receiveReceipt(msg *wire.Message) {
+	p := ms.reliable.find(msg.Seq)
 	switch {
 	case p == nil || p.name != msg.Sender.Name || p.epoch != msg.Sender.Epoch:
-		m.stats.MessagesLate++
+		ms.stats.MessagesLate++
 	case *protocol.ReceiptStatus(msg) == protocol.NotTaken:
-		m.endReliable(p, NotTaken)
+		ms.endReliable(p, NotTaken)
 	default:
-		m.endReliable(p, Acknowledged)
+		ms.endReliable(p, Acknowledged)
 	}
 }
 

@@ -73,25 +73,39 @@ func (m *Machine) reservedBytes(msg *wire.Message) int {
 	}
 }
 
-// receiveRefusal processes the message that another node does not admit this
-// one. Without a matching request it may be forged, as any packet, so it is
-// only reported.
-func (m *Machine) receiveRefusal(from Path, msg *wire.Message) {
-	reason := string(msg.Payload[:min(len(msg.Payload), protocol.MaxReasonBytes)])
-	i := m.joins.find(msg.Seq, from.Stream)
-	if msg.Seq == 0 || i < 0 {
-		m.out.event(Event{Kind: Refused, By: m.table.keepName(msg.Sender.Name), Text: reason})
+// receiveVisit responds with the member list to a node that does not send its
+// own. Its user may still decide not to join. The Machine keeps nothing about
+// it. But if there is an admission check, the node has to pass it. Otherwise
+// anybody could read the list.
+func (m *Machine) receiveVisit(from Path, msg *wire.Message) {
+	if reason := m.refusalReason(msg); reason != "" {
+		answer := m.out.newResponse(from, protocol.Refusal)
+		answer.Seq, answer.Payload = msg.Seq, []byte(reason[:min(len(reason), protocol.MaxReasonBytes)])
+		m.stats.Refusals++
+		m.out.event(Event{Kind: Refused, After: wire.Member{Name: m.table.keepName(msg.Sender.Name), Addr: announcedAddr(from, msg)}, Text: reason})
 		return
 	}
-	j := m.joins.pending[i]
-	if !j.packets && !from.Stream {
-		m.stats.MessagesRefused++
-		return
+	m.antiEntropy.respondWithList(from, msg.Seq)
+}
+
+// refusalReason returns the reason for which a visitor is not admitted, or "".
+func (m *Machine) refusalReason(msg *wire.Message) string {
+	if m.cfg.Admit == nil {
+		return ""
 	}
-	m.endJoin(i, Refused, m.table.keepName(msg.Sender.Name))
-	if !j.periodic {
-		m.out.events[len(m.out.events)-1].Text = reason
+	for i := range msg.Updates {
+		u := &msg.Updates[i]
+		if u.Name != msg.Sender.Name || protocol.CheckUpdate(u) != nil {
+			continue
+		}
+		err := m.cfg.Admit(u.Member)
+		if err == nil {
+			return ""
+		}
+		m.stats.ClaimsRefused++
+		return err.Error()
 	}
+	return "nothing is known of it"
 }
 
 // If the transport identifies senders, an update that another member has left

@@ -245,3 +245,6 @@ func (m *Machine) claim(ref wire.Ref) wire.Update {
 	}
 	return u
 }
+
+// digest returns the digest of the live members that this node knows.
+func (m *Machine) digest() uint32 { return m.table.digest(!m.isOut()) }

@@ -47,3 +47,41 @@ func (m *Machine) SetAckPayload(now time.Duration, payload []byte) {
 	m.begin(now)
 	m.messages.setAckPayload(payload)
 }
+
+// Join sends the local member list to an address and requests the list there.
+// It ends with an event Synced, Refused or Unanswered with the returned number.
+func (m *Machine) Join(now time.Duration, addr string) uint32 {
+	m.begin(now)
+	m.clearProbation() // the user wants this node to return
+	return m.antiEntropy.startJoin(addr)
+}
+
+// Rejoin is a Join that the node starts by itself. It does not end a probation.
+// Otherwise a node with a bad link would end its own each time it contacts the
+// seeds.
+func (m *Machine) Rejoin(now time.Duration, addr string) uint32 {
+	m.begin(now)
+	return m.antiEntropy.startJoin(addr)
+}
+
+// Knock asks whether a node runs at an address. It costs one packet, while a
+// stream to a silent address takes seconds. A response causes the event Knocked
+// with the returned number. The Machine keeps nothing about it.
+func (m *Machine) Knock(now time.Duration, addr string) uint32 {
+	m.begin(now)
+	return m.antiEntropy.knock(addr)
+}
+
+// Abandon ends a join without an event.
+func (m *Machine) Abandon(now time.Duration, seq uint32) {
+	m.begin(now)
+	m.antiEntropy.abandon(seq)
+}
+
+// StreamFailed reports that the stream of a join or sync could not be opened. It
+// returns false if the join has ended with that, and true if it goes on in
+// packets, which end it with an event.
+func (m *Machine) StreamFailed(now time.Duration, seq uint32) bool {
+	m.begin(now)
+	return m.antiEntropy.streamFailed(seq)
+}

@@ -1,7 +1,6 @@
 package core
 
 import (
-	"slices"
 	"time"
 
 	"github.com/swim-go/swim/internal/protocol"
@@ -57,17 +56,17 @@ const maxRounds = 64
 
 // startComparison compares the member list with that of a member, unless another
 // comparison is pending and is answered in time.
-func (m *Machine) startComparison(ref wire.Ref, periodic bool) {
-	if c := &m.comparison; c.pending(m.now) && !c.unproven && c.lost == 0 {
+func (a *antiEntropy) startComparison(ref wire.Ref, periodic bool) {
+	if c := &a.comparison; c.pending(a.now) && !c.unproven && c.lost == 0 {
 		return
-	} else if c.pending(m.now) && c.restarted {
-		m.displaced = *c
+	} else if c.pending(a.now) && c.restarted {
+		a.displaced = *c
 	}
-	m.comparison = comparison{name: m.table.name(ref), addr: m.table.addr(ref), route: m.routeTo(ref)}
+	a.comparison = comparison{name: a.table.name(ref), addr: a.table.addr(ref), route: a.detector.routeTo(ref)}
 	if periodic {
-		m.comparison.periodic, m.comparison.route = true, overStreams
+		a.comparison.periodic, a.comparison.route = true, overStreams
 	}
-	m.requestBuckets()
+	a.requestBuckets()
 }
 
 func (c *comparison) pending(now time.Duration) bool { return c.seq != 0 && now < c.endAt }
@@ -85,15 +84,15 @@ const maxLost = 3
 // repeatComparison starts a comparison again if there was no response in time, on
 // the other path. One stream may fail for many reasons, so a second one comes
 // first if the comparison began that way.
-func (m *Machine) repeatComparison() {
-	c := &m.comparison
-	if m.now < c.deadline() {
+func (a *antiEntropy) repeatComparison() {
+	c := &a.comparison
+	if a.now < c.deadline() {
 		return
 	}
 	forRows := c.seq != c.salt
 	c.seq = 0
 	c.lost++
-	if !m.cfg.Streams || c.unproven || c.lost == maxLost || m.table.self().state != wire.Alive {
+	if !a.cfg.Streams || c.unproven || c.lost == maxLost || a.table.self().state != wire.Alive {
 		return
 	}
 	switch {
@@ -104,45 +103,45 @@ func (m *Machine) repeatComparison() {
 	default:
 		return
 	}
-	m.requestBuckets()
+	a.requestBuckets()
 }
 
 // nextRequest returns the Seq for the next request of the comparison. A request
 // that has timed out can be replaced by another comparison.
-func (m *Machine) nextRequest(c *comparison) uint32 {
-	c.seq, c.endAt = m.nextSeq(), m.now+4*m.ProbeTimeout
+func (a *antiEntropy) nextRequest(c *comparison) uint32 {
+	c.seq, c.endAt = a.nextSeq(), a.now+4*a.ProbeTimeout
 	return c.seq
 }
 
-func (m *Machine) requestBuckets() {
-	c := &m.comparison
-	msg := m.out.newMessage(c.addr, protocol.Compare, c.route == overStreams)
-	msg.Seq, *protocol.RowCount(msg) = m.nextRequest(c), uint32(m.table.size())
+func (a *antiEntropy) requestBuckets() {
+	c := &a.comparison
+	msg := a.out.newMessage(c.addr, protocol.Compare, c.route == overStreams)
+	msg.Seq, *protocol.RowCount(msg) = a.nextRequest(c), uint32(a.table.size())
 	c.salt, c.more = c.seq, false
 	c.rounds++
-	c.buckets = bucketsFor(m.table.size(), m.out.freeBytes(msg)-payloadHeadBytes)
-	msg.Payload = m.bucketDigests(c.salt, c.buckets)
-	m.stats.Comparisons++
+	c.buckets = bucketsFor(a.table.size(), a.out.freeBytes(msg)-payloadHeadBytes)
+	msg.Payload = a.bucketDigests(c.salt, c.buckets)
+	a.stats.Comparisons++
 }
 
-func (m *Machine) receiveCompare(from Path, msg *wire.Message) {
+func (a *antiEntropy) receiveCompare(from Path, msg *wire.Message) {
 	buckets := len(msg.Payload) / bucketBytes
 	if len(msg.Payload)%bucketBytes != 0 || !validBuckets(buckets) {
-		m.stats.MessagesInvalid++
+		a.stats.MessagesInvalid++
 		return
 	}
-	reply := m.out.newResponse(from, protocol.Comparison)
+	reply := a.out.newResponse(from, protocol.Comparison)
 	reply.Seq = msg.Seq
 	switch {
-	case m.overloaded():
+	case a.overloaded():
 		*protocol.Verdict(reply) = protocol.Later
-	case m.table.size()/2 > int(min(*protocol.RowCount(msg), 1<<30))+smallTable:
+	case a.table.size()/2 > int(min(*protocol.RowCount(msg), 1<<30))+smallTable:
 		*protocol.Verdict(reply) = protocol.WholeList
 	default:
-		reply.Payload = m.differingBuckets(msg.Seq, msg.Payload)
+		reply.Payload = a.differingBuckets(msg.Seq, msg.Payload)
 	}
-	m.stats.ComparisonsAnswered++
-	m.retractOversized(from, reply)
+	a.stats.ComparisonsAnswered++
+	a.retractOversized(from, reply)
 }
 
 // smallTable is a number of rows. A list that is more than twice as long as the
@@ -150,232 +149,157 @@ func (m *Machine) receiveCompare(from Path, msg *wire.Message) {
 const smallTable = 16
 
 // retractOversized drops a response that is longer than the request allows.
-func (m *Machine) retractOversized(from Path, reply *wire.Message) {
-	if !from.Stream && m.out.freeBytes(reply) < 0 {
-		m.out.retract()
-		m.stats.MessagesRefused++
+func (a *antiEntropy) retractOversized(from Path, reply *wire.Message) {
+	if !from.Stream && a.out.freeBytes(reply) < 0 {
+		a.out.retract()
+		a.stats.MessagesRefused++
 	}
 }
 
-func (m *Machine) receiveComparison(from Path, msg *wire.Message) {
-	c := &m.comparison
+func (a *antiEntropy) receiveComparison(from Path, msg *wire.Message) {
+	c := &a.comparison
 	if c.seq == 0 || msg.Seq != c.seq || c.seq != c.salt {
-		m.stats.MessagesLate++
-		m.out.event(Event{Kind: Knocked, Seq: msg.Seq}) // if it is the response to a Knock
+		a.stats.MessagesLate++
+		a.out.event(Event{Kind: Knocked, Seq: msg.Seq}) // if it is the response to a Knock
 		return
 	}
 	if msg.Sender.Name != c.name { // another process has the address now, perhaps of another cluster
 		c.seq = 0
-		m.stats.MessagesMisdirected++
+		a.stats.MessagesMisdirected++
 		return
 	}
-	m.noteStreams(&msg.Sender, from)
+	a.noteStreams(&msg.Sender, from)
 	c.seq, c.unproven = 0, false
 	switch {
 	case *protocol.Verdict(msg) == protocol.Later:
-		m.postponeComparison()
+		a.postponeComparison()
 	case *protocol.Verdict(msg) == protocol.WholeList:
-		m.syncWith(c.addr, c.route)
+		a.syncWith(c.addr, c.route)
 	case len(msg.Payload) != bitmapBytes(c.buckets):
-		m.stats.MessagesInvalid++
+		a.stats.MessagesInvalid++
 	default:
-		m.requestRows(msg.Payload)
+		a.requestRows(msg.Payload)
 	}
+}
+
+// noteStreams records whether the sender of a Comparison responds over streams. If
+// it does not, it looks healthy until something needs a stream.
+func (a *antiEntropy) noteStreams(s *wire.Sender, from Path) {
+	c := &a.comparison
+	ref, ok := a.table.find(s.Name)
+	if !ok || !c.periodic || !a.cfg.Streams {
+		return
+	}
+	blocked := !from.Stream
+	if blocked {
+		a.stats.StreamsBlocked++
+	}
+	if a.table.setBlocked(ref, streamsBlocked, blocked) && blocked {
+		a.out.event(Event{Kind: StreamsBlocked, After: a.table.member(ref)})
+	}
+	c.periodic = false
 }
 
 // requestRows sends the fingerprints of the rows in the buckets that differ, or
 // of those buckets that fit.
-func (m *Machine) requestRows(differing []byte) {
-	c := &m.comparison
+func (a *antiEntropy) requestRows(differing []byte) {
+	c := &a.comparison
 	s := selection{salt: c.salt, buckets: c.buckets, bitmap: differing}
-	counts, rows := m.countRows(&s)
+	counts, rows := a.countRows(&s)
 	if rows < 0 {
 		return // there are no differences
 	}
-	stream := m.cfg.Streams && c.route != overPackets
-	msg := m.out.newMessage(c.addr, protocol.Sync, stream)
-	msg.Seq, *protocol.FirstRow(msg) = m.nextRequest(c), protocol.EndOfRows
+	stream := a.cfg.Streams && c.route != overPackets
+	msg := a.out.newMessage(c.addr, protocol.Sync, stream)
+	msg.Seq, *protocol.FirstRow(msg) = a.nextRequest(c), protocol.EndOfRows
 	if c.restarted { // it may have to admit this node first
-		m.out.addUpdate(msg, m.claim(wire.Self))
+		a.out.addUpdate(msg, a.detector.claim(wire.Self))
 	}
 	if !stream {
-		fit := (m.out.freeBytes(msg) - payloadHeadBytes - s.headBytes()) / fingerprintBytes
-		s.bitmap, rows, c.more = m.truncate(&s, &counts, fit)
+		fit := (a.out.freeBytes(msg) - payloadHeadBytes - s.headBytes()) / fingerprintBytes
+		s.bitmap, rows, c.more = a.truncate(&s, &counts, fit)
 		if rows < 0 { // no bucket fits
-			m.out.retract()
+			a.out.retract()
 			c.seq = 0
-			m.syncWith(c.addr, c.route)
+			a.syncWith(c.addr, c.route)
 			return
 		}
 	}
-	msg.Payload = m.selectionPayload(&s, rows)
-	c.version = m.table.version
-	m.stats.Syncs++
+	msg.Payload = a.selectionPayload(&s, rows)
+	c.version = a.table.version
+	a.stats.Syncs++
 }
 
 // respondWithRows responds to the Sync of a comparison. The response has the
 // rows that the sender lacks or has otherwise, the fingerprints of the rows
 // that this node lacks, and newer rows for outdated ones in the request.
-func (m *Machine) respondWithRows(from Path, msg *wire.Message) {
+func (a *antiEntropy) respondWithRows(from Path, msg *wire.Message) {
 	var s selection
-	if len(msg.Payload) > 0 && !s.parse(msg.Payload, m.cfg.MaxMembers) {
-		m.stats.MessagesInvalid++
+	if len(msg.Payload) > 0 && !s.parse(msg.Payload, a.cfg.MaxMembers) {
+		a.stats.MessagesInvalid++
 		return
 	}
-	reply := m.out.newResponse(from, protocol.SyncReply)
+	reply := a.out.newResponse(from, protocol.SyncReply)
 	reply.Seq = msg.Seq
-	if m.in.newcomer && m.overloaded() { // that of a member was counted when it began
+	if a.in.newcomer && a.overloaded() { // that of a member was counted when it began
 		*protocol.NextRow(reply) = protocol.Later
 		return
 	}
-	m.listNewer(msg.Updates)
+	a.listNewer(msg.Updates)
 	all := true
 	if s.buckets > 0 {
-		m.matchRows(&s)
-		limit := len(m.scratch.fingerprints)
+		a.matchRows(&s)
+		limit := len(a.fingerprints)
 		if !from.Stream { // fingerprints get up to half of the space
-			limit = max((m.out.freeBytes(reply)-payloadHeadBytes)/2/fingerprintBytes, 0)
+			limit = max((a.out.freeBytes(reply)-payloadHeadBytes)/2/fingerprintBytes, 0)
 		}
-		reply.Payload, all = m.missingRows(limit)
+		reply.Payload, all = a.missingRows(limit)
 	}
-	if !m.addRows(reply, from.Stream) || !all {
+	if !a.addRows(reply, from.Stream) || !all {
 		*protocol.NextRow(reply) = protocol.MoreRows
 	}
-	m.retractOversized(from, reply)
+	a.retractOversized(from, reply)
 }
 
 // receiveRows receives the SyncReply of a comparison and sends the rows that
 // are requested in it. It returns false if the message belongs to no
 // comparison.
-func (m *Machine) receiveRows(msg *wire.Message) bool {
-	c := &m.comparison
+func (a *antiEntropy) receiveRows(msg *wire.Message) bool {
+	c := &a.comparison
 	if c.seq == 0 || msg.Seq != c.seq || c.seq == c.salt {
 		return false
 	}
 	c.seq = 0
 	if *protocol.NextRow(msg) == protocol.Later {
-		m.postponeComparison()
+		a.postponeComparison()
 		return true
 	}
 	more := c.more || *protocol.NextRow(msg) == protocol.MoreRows
-	m.listNewer(msg.Updates)
-	if !m.listRequested(c.salt, msg.Payload) {
-		m.stats.MessagesInvalid++
+	a.listNewer(msg.Updates)
+	if !a.listRequested(c.salt, msg.Payload) {
+		a.stats.MessagesInvalid++
 	}
-	progress := m.table.version > c.version || len(m.scratch.rows) > 0
-	if len(m.scratch.rows) > 0 {
-		stream := m.cfg.Streams && c.route != overPackets
-		last := m.out.newMessage(c.addr, protocol.Sync, stream)
-		last.Seq, *protocol.FirstRow(last) = m.nextSeq(), protocol.EndOfRows
-		if !m.addRows(last, stream) {
+	progress := a.table.version > c.version || len(a.rows) > 0
+	if len(a.rows) > 0 {
+		stream := a.cfg.Streams && c.route != overPackets
+		last := a.out.newMessage(c.addr, protocol.Sync, stream)
+		last.Seq, *protocol.FirstRow(last) = a.nextSeq(), protocol.EndOfRows
+		if !a.addRows(last, stream) {
 			more = true
 		}
-		m.stats.Syncs++
+		a.stats.Syncs++
 	}
 	// A row that one side does not admit differs permanently.
 	if more && progress && c.rounds < maxRounds {
-		m.requestBuckets()
+		a.requestBuckets()
 	}
 	return true
 }
 
-// listNewer starts the list of rows to send, with those for which a received
-// update is outdated.
-func (m *Machine) listNewer(told []wire.Update) {
-	m.scratch.rows = m.scratch.rows[:0]
-	for i := range told {
-		ref, ok := m.table.find(told[i].Name)
-		if !ok {
-			continue
-		}
-		if ours := m.table.member(ref); wire.Supersedes(&ours, &told[i].Member) {
-			m.scratch.rows = append(m.scratch.rows, ref)
-		}
-	}
-}
-
-// addRows adds the listed rows to a message, as many as fit, and reports
-// whether all did.
-func (m *Machine) addRows(msg *wire.Message, stream bool) bool {
-	slices.Sort(m.scratch.rows)
-	m.scratch.rows = slices.Compact(m.scratch.rows)
-	room, all, misfits := m.out.freeBytes(msg), true, 0
-	for _, ref := range m.scratch.rows {
-		if misfits == maxMisfits {
-			break
-		}
-		if m.table.unsettled(ref) {
-			continue
-		}
-		u := m.claim(ref)
-		if !stream {
-			size := m.out.size(u)
-			switch {
-			case size > m.out.maxUpdate:
-				m.stats.ClaimsOversized++ // too large for any packet
-				continue
-			case size > room:
-				misfits++
-				all = false
-				continue
-			}
-			room -= size
-		}
-		msg.Updates = append(msg.Updates, u)
-	}
-	m.scratch.rows = shrink(m.scratch.rows)
-	return all
-}
-
-// maxMisfits is the number of rows that find no space, after which a packet counts
-// as full.
-const maxMisfits = 16
-
-// maxResponses is the maximum number of comparisons that a node responds to in
-// a protocol period, together with the syncs of known members. A thousand
-// members that lack something at the same time must not keep it from its own
-// work. Others have a number of their own: each request makes this node look at its
-// whole table, and any host can send one.
-const maxResponses = 32
-
-// responses counts the responses since a time.
-type responses struct {
-	since              time.Duration
-	members, newcomers int
-}
-
-// overloaded counts one more response, or returns true if the maximum is
-// reached.
-func (m *Machine) overloaded() bool {
-	a := &m.responses
-	if m.now-a.since >= m.ProbeInterval {
-		*a = responses{since: m.now}
-	}
-	count, most := &a.members, maxResponses
-	if m.in.newcomer { // a comparison counts twice, and many may have restarted at once
-		count, most = &a.newcomers, 4*maxResponses
-	}
-	if *count >= most {
-		m.stats.Deferrals++
-		return true
-	}
-	*count++
-	return false
-}
-
 // postponeComparison schedules a sync soon, with any member.
-func (m *Machine) postponeComparison() {
-	m.stats.Deferred++
-	if m.next.sync != noDeadline {
-		m.next.sync = min(m.next.sync, m.now+m.ProbeInterval+m.jitter(m.ProbeInterval))
-	}
-}
-
-// findSender notes the member that sent the message. A sender that was no live
-// member before is a newcomer: it is joining and has no other member to ask.
-func (m *Machine) findSender(s *wire.Sender) {
-	ref, ok := m.table.findSender(s.Name)
-	if m.in.newcomer = !ok || !m.table.peer(ref) || m.table.rows[ref].identity.Epoch != s.Epoch; !m.in.newcomer {
-		m.in.from = ref
+func (a *antiEntropy) postponeComparison() {
+	a.stats.Deferred++
+	if a.nextSync != noDeadline {
+		a.nextSync = min(a.nextSync, a.now+a.ProbeInterval+a.jitter(a.ProbeInterval))
 	}
 }

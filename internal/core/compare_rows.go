@@ -64,18 +64,18 @@ func fingerprintOf(name, whole uint64) uint32 {
 }
 
 // isCompared reports whether comparisons include a row.
-func (m *Machine) isCompared(ref wire.Ref) bool {
-	return protocol.Live(m.table.rows[ref].state) || m.now-m.table.changed[ref] < m.ForgetAfter/2
+func (a *antiEntropy) isCompared(ref wire.Ref) bool {
+	return protocol.Live(a.table.rows[ref].state) || a.now-a.table.changed[ref] < a.ForgetAfter/2
 }
 
 // startOf returns the start value of all hashes for the Seq of a Compare.
 func startOf(salt uint32) uint64 { return mix(uint64(salt)) }
 
 // bucketSums returns the sum of the hashes of the rows in each bucket.
-func (m *Machine) bucketSums(salt uint32, buckets int) (sums [maxBuckets]uint64) {
+func (a *antiEntropy) bucketSums(salt uint32, buckets int) (sums [maxBuckets]uint64) {
 	start := startOf(salt)
-	for i := range m.table.rows {
-		if r := &m.table.rows[i]; r.identity != nil && m.isCompared(wire.Ref(i)) {
+	for i := range a.table.rows {
+		if r := &a.table.rows[i]; r.identity != nil && a.isCompared(wire.Ref(i)) {
 			name, whole := r.hashes(start)
 			sums[int(name)&(buckets-1)] += whole
 		}
@@ -84,9 +84,9 @@ func (m *Machine) bucketSums(salt uint32, buckets int) (sums [maxBuckets]uint64)
 }
 
 // bucketDigests returns the Payload of a Compare.
-func (m *Machine) bucketDigests(salt uint32, buckets int) []byte {
-	sums := m.bucketSums(salt, buckets)
-	payload := m.out.newPayload(buckets * bucketBytes)
+func (a *antiEntropy) bucketDigests(salt uint32, buckets int) []byte {
+	sums := a.bucketSums(salt, buckets)
+	payload := a.out.newPayload(buckets * bucketBytes)
 	for _, sum := range sums[:buckets] {
 		payload = append(payload, byte(sum>>56), byte(sum>>48))
 	}
@@ -95,10 +95,10 @@ func (m *Machine) bucketDigests(salt uint32, buckets int) []byte {
 
 // differingBuckets returns the Payload of a Comparison: one bit for each
 // bucket.
-func (m *Machine) differingBuckets(salt uint32, digests []byte) []byte {
+func (a *antiEntropy) differingBuckets(salt uint32, digests []byte) []byte {
 	buckets := len(digests) / bucketBytes
-	sums := m.bucketSums(salt, buckets)
-	payload := m.out.newPayload(bitmapBytes(buckets))
+	sums := a.bucketSums(salt, buckets)
+	payload := a.out.newPayload(bitmapBytes(buckets))
 	for i, sum := range sums[:buckets] {
 		if i%8 == 0 {
 			payload = append(payload, 0)
@@ -142,7 +142,7 @@ const maxBucketsLog2 = 9
 
 // countRows returns the number of local rows in each selected bucket, and in
 // all of them. That is -1 if no bucket is selected.
-func (m *Machine) countRows(s *selection) (counts [maxBuckets]int32, rows int) {
+func (a *antiEntropy) countRows(s *selection) (counts [maxBuckets]int32, rows int) {
 	rows = -1
 	for i := range s.buckets {
 		if s.has(i) {
@@ -153,9 +153,9 @@ func (m *Machine) countRows(s *selection) (counts [maxBuckets]int32, rows int) {
 		return counts, rows
 	}
 	start := startOf(s.salt)
-	for i := range m.table.rows {
-		r := &m.table.rows[i]
-		if r.identity == nil || !m.isCompared(wire.Ref(i)) {
+	for i := range a.table.rows {
+		r := &a.table.rows[i]
+		if r.identity == nil || !a.isCompared(wire.Ref(i)) {
 			continue
 		}
 		if bucket := int(hash(r.identity.Name, start)) & (s.buckets - 1); s.has(bucket) {
@@ -169,8 +169,8 @@ func (m *Machine) countRows(s *selection) (counts [maxBuckets]int32, rows int) {
 // truncate returns the buckets of a selection that have at most that many rows
 // together, the number of those rows, or -1 without a bucket, and whether any
 // bucket was left out.
-func (m *Machine) truncate(s *selection, counts *[maxBuckets]int32, most int) (bitmap []byte, rows int, more bool) {
-	bitmap = append(m.out.newPayload(len(s.bitmap)), s.bitmap...)
+func (a *antiEntropy) truncate(s *selection, counts *[maxBuckets]int32, most int) (bitmap []byte, rows int, more bool) {
+	bitmap = append(a.out.newPayload(len(s.bitmap)), s.bitmap...)
 	rows = -1
 	for i := range s.buckets {
 		switch n := int(counts[i]); {
@@ -186,15 +186,15 @@ func (m *Machine) truncate(s *selection, counts *[maxBuckets]int32, most int) (b
 }
 
 // selectionPayload encodes a selection with the given number of local rows.
-func (m *Machine) selectionPayload(s *selection, rows int) []byte {
-	payload := m.out.newPayload(s.headBytes() + rows*fingerprintBytes)
+func (a *antiEntropy) selectionPayload(s *selection, rows int) []byte {
+	payload := a.out.newPayload(s.headBytes() + rows*fingerprintBytes)
 	payload = append32(payload, s.salt)
 	payload = append(payload, byte(bits.TrailingZeros(uint(s.buckets))))
 	payload = append(payload, s.bitmap...)
 	start := startOf(s.salt)
-	for i := range m.table.rows {
-		r := &m.table.rows[i]
-		if r.identity == nil || !m.isCompared(wire.Ref(i)) {
+	for i := range a.table.rows {
+		r := &a.table.rows[i]
+		if r.identity == nil || !a.isCompared(wire.Ref(i)) {
 			continue
 		}
 		if name, whole := r.hashes(start); s.has(int(name) & (s.buckets - 1)) {
@@ -220,30 +220,30 @@ func (p fingerprint) value() uint32 { return uint32(p >> 1) }
 
 func (p fingerprint) seen() bool { return p&1 != 0 }
 
-// readFingerprints decodes and sorts fingerprints into scratch.
-func (m *Machine) readFingerprints(prints []byte) {
-	m.scratch.fingerprints = slices.Grow(m.scratch.fingerprints[:0], len(prints)/fingerprintBytes)
+// readFingerprints decodes and sorts fingerprints into a.fingerprints.
+func (a *antiEntropy) readFingerprints(prints []byte) {
+	a.fingerprints = slices.Grow(a.fingerprints[:0], len(prints)/fingerprintBytes)
 	for i := 0; i+fingerprintBytes <= len(prints); i += fingerprintBytes {
-		m.scratch.fingerprints = append(m.scratch.fingerprints, fingerprint(read32(prints[i:]))<<1)
+		a.fingerprints = append(a.fingerprints, fingerprint(read32(prints[i:]))<<1)
 	}
-	slices.Sort(m.scratch.fingerprints)
+	slices.Sort(a.fingerprints)
 }
 
-// findFingerprint returns the first fingerprint in scratch that is not less
+// findFingerprint returns the first fingerprint that is not less
 // than value, and whether it is equal.
-func (m *Machine) findFingerprint(value uint32) (i int, found bool) {
-	i, _ = slices.BinarySearch(m.scratch.fingerprints, fingerprint(value)<<1)
-	return i, i < len(m.scratch.fingerprints) && m.scratch.fingerprints[i].value() == value
+func (a *antiEntropy) findFingerprint(value uint32) (i int, found bool) {
+	i, _ = slices.BinarySearch(a.fingerprints, fingerprint(value)<<1)
+	return i, i < len(a.fingerprints) && a.fingerprints[i].value() == value
 }
 
 // matchRows lists the local rows to send, those that are not in a selection,
 // and marks the fingerprints with an equal local row. A member that has been
 // gone for long is only listed if the selection has another row for it.
-func (m *Machine) matchRows(s *selection) {
-	m.readFingerprints(s.fingerprints)
+func (a *antiEntropy) matchRows(s *selection) {
+	a.readFingerprints(s.fingerprints)
 	start := startOf(s.salt)
-	for i := range m.table.rows {
-		r := &m.table.rows[i]
+	for i := range a.table.rows {
+		r := &a.table.rows[i]
 		if r.identity == nil {
 			continue
 		}
@@ -251,52 +251,52 @@ func (m *Machine) matchRows(s *selection) {
 		if !s.has(int(name) & (s.buckets - 1)) {
 			continue
 		}
-		at, found := m.findFingerprint(fingerprintOf(name, whole))
+		at, found := a.findFingerprint(fingerprintOf(name, whole))
 		if found {
-			m.scratch.fingerprints[at] |= 1
+			a.fingerprints[at] |= 1
 			continue
 		}
-		at, _ = m.findFingerprint(fingerprintOf(name, 0))
-		if m.isCompared(wire.Ref(i)) || at < len(m.scratch.fingerprints) && m.scratch.fingerprints[at].value()>>16 == uint32(name>>48) {
-			m.scratch.rows = append(m.scratch.rows, wire.Ref(i))
+		at, _ = a.findFingerprint(fingerprintOf(name, 0))
+		if a.isCompared(wire.Ref(i)) || at < len(a.fingerprints) && a.fingerprints[at].value()>>16 == uint32(name>>48) {
+			a.rows = append(a.rows, wire.Ref(i))
 		}
 	}
 }
 
 // missingRows returns up to limit fingerprints without an equal local row: the
 // Payload of a SyncReply. all is false if there are more.
-func (m *Machine) missingRows(limit int) (payload []byte, all bool) {
-	missing := slices.DeleteFunc(m.scratch.fingerprints, fingerprint.seen)
+func (a *antiEntropy) missingRows(limit int) (payload []byte, all bool) {
+	missing := slices.DeleteFunc(a.fingerprints, fingerprint.seen)
 	sent := missing[:min(len(missing), limit)]
-	payload = m.out.newPayload(len(sent) * fingerprintBytes)
+	payload = a.out.newPayload(len(sent) * fingerprintBytes)
 	for _, p := range sent {
 		payload = append32(payload, p.value())
 	}
-	m.scratch.fingerprints = shrink(m.scratch.fingerprints)
+	a.fingerprints = shrink(a.fingerprints)
 	return payload, len(sent) == len(missing)
 }
 
 // listRequested lists the rows with the given fingerprints for sending. It
 // returns false if the payload is invalid.
-func (m *Machine) listRequested(salt uint32, prints []byte) bool {
-	if len(prints)%fingerprintBytes != 0 || len(prints)/fingerprintBytes > m.cfg.MaxMembers {
+func (a *antiEntropy) listRequested(salt uint32, prints []byte) bool {
+	if len(prints)%fingerprintBytes != 0 || len(prints)/fingerprintBytes > a.cfg.MaxMembers {
 		return false
 	}
 	if len(prints) == 0 {
 		return true
 	}
-	m.readFingerprints(prints)
+	a.readFingerprints(prints)
 	start := startOf(salt)
-	for i := range m.table.rows {
-		r := &m.table.rows[i]
+	for i := range a.table.rows {
+		r := &a.table.rows[i]
 		if r.identity == nil {
 			continue
 		}
-		if _, found := m.findFingerprint(fingerprintOf(r.hashes(start))); found {
-			m.scratch.rows = append(m.scratch.rows, wire.Ref(i))
+		if _, found := a.findFingerprint(fingerprintOf(r.hashes(start))); found {
+			a.rows = append(a.rows, wire.Ref(i))
 		}
 	}
-	m.scratch.fingerprints = shrink(m.scratch.fingerprints)
+	a.fingerprints = shrink(a.fingerprints)
 	return true
 }
 

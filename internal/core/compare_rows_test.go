@@ -26,7 +26,7 @@ func tableWith(claims ...wire.Update) *Machine {
 func differing(a, b *Machine, salt uint32, buckets int) (n int) {
 	a.begin(a.now)
 	b.begin(b.now)
-	for _, bits8 := range b.differingBuckets(salt, a.bucketDigests(salt, buckets)) {
+	for _, bits8 := range b.antiEntropy.differingBuckets(salt, a.antiEntropy.bucketDigests(salt, buckets)) {
 		n += bits.OnesCount8(bits8)
 	}
 	return n
@@ -128,11 +128,11 @@ func TestPrintsThatCollide(t *testing.T) {
 		a, b := tableWith(claim(one)), tableWith(claim(two))
 		s := selection{salt: salt, buckets: 1, bitmap: []byte{1}}
 		var got selection
-		if !got.parse(a.selectionPayload(&s, 61), 1<<16) {
+		if !got.parse(a.antiEntropy.selectionPayload(&s, 61), 1<<16) {
 			t.Fatal("a selection is not read back")
 		}
-		b.matchRows(&got)
-		return len(b.scratch.rows)
+		b.antiEntropy.matchRows(&got)
+		return len(b.antiEntropy.rows)
 	}
 	if missing(salt) != 0 {
 		t.Errorf("%s and %s do not collide", one, two)
@@ -169,18 +169,18 @@ func TestSelectionsOfAnybody(t *testing.T) {
 func TestSelectionsAreCut(t *testing.T) {
 	m := tableWith()
 	s := selection{salt: 3, buckets: 8, bitmap: []byte{0xff}}
-	counts, rows := m.countRows(&s)
+	counts, rows := m.antiEntropy.countRows(&s)
 	if rows != 61 {
 		t.Fatalf("%d rows in all buckets", rows)
 	}
 	for most := -1; most <= 62; most++ {
-		bitmap, n, more := m.truncate(&s, &counts, most)
+		bitmap, n, more := m.antiEntropy.truncate(&s, &counts, most)
 		part := selection{salt: 3, buckets: 8, bitmap: bitmap}
-		_, again := m.countRows(&part)
+		_, again := m.antiEntropy.countRows(&part)
 		if n > most && n >= 0 || n != again || more != (bitmap[0] != 0xff) || most >= 61 && n != 61 || s.bitmap[0] != 0xff {
 			t.Errorf("at most %d: %d in %b, counted again %d, more %v", most, n, bitmap, again, more)
 		}
-		if got := len(m.selectionPayload(&part, max(n, 0))); n >= 0 && got != part.headBytes()+4*n {
+		if got := len(m.antiEntropy.selectionPayload(&part, max(n, 0))); n >= 0 && got != part.headBytes()+4*n {
 			t.Errorf("at most %d: a payload of %d bytes", most, got)
 		}
 	}
@@ -200,7 +200,7 @@ func TestComparisonsKeepLittle(t *testing.T) {
 		t.Fatalf("answered with %d rows", got)
 	}
 	m.Tick(2 * time.Second)
-	if cap(m.out.payload) > keepPayload || cap(m.scratch.fingerprints) > keepScratch || cap(m.scratch.rows) > keepScratch {
-		t.Errorf("kept: %d bytes, %d prints, %d rows", cap(m.out.payload), cap(m.scratch.fingerprints), cap(m.scratch.rows))
+	if cap(m.out.payload) > keepPayload || cap(m.antiEntropy.fingerprints) > keepScratch || cap(m.antiEntropy.rows) > keepScratch {
+		t.Errorf("kept: %d bytes, %d prints, %d rows", cap(m.out.payload), cap(m.antiEntropy.fingerprints), cap(m.antiEntropy.rows))
 	}
 }

@@ -118,7 +118,8 @@ func (m *Machine) Leave(now time.Duration) {
 	m.probe.active, m.outage = false, outage{}
 	m.suspicions.clear()
 	m.stopCheck()
-	m.next.probe, m.next.sync, m.next.reconnect, m.next.exchange = noDeadline, noDeadline, noDeadline, noDeadline
+	m.antiEntropy.stop()
+	m.next.probe, m.next.reconnect = noDeadline, noDeadline
 	m.out.event(Event{Kind: LocalChanged, Before: before, After: m.Local(), Reason: protocol.Announced})
 	m.gossip.disseminate(m.claim(wire.Self))
 	m.gossip.hurry()

@@ -40,9 +40,6 @@ func (t *table) digest(withSelf bool) uint32 {
 	return onWire(sum)
 }
 
-// digest returns the digest of the live members that this node knows.
-func (m *Machine) digest() uint32 { return m.table.digest(!m.isOut()) }
-
 // onWire shortens a digest, since each ping has one.
 func onWire(digest uint64) uint32 { return max(uint32(digest^digest>>32), protocol.NoView+1) }
 
@@ -60,41 +57,39 @@ type difference struct {
 	nextAt time.Duration // the earliest time for another comparison
 }
 
-// compareDigest compares the digest from a ping or an ack of a member with the
-// local one, and starts a comparison of the member lists if digests keep being
+// noteDigest reports whether the digest from a ping or an ack of a member equals
+// the local one. It starts a comparison of the member lists if digests keep being
 // different.
 //
 // While updates spread, all digests differ, so more of them are needed then.
 // But waiting for the end of all updates would be wrong: in a cluster that
 // changes all the time there is none, and a node that missed an update would
 // lack it until the next sync.
-func (m *Machine) compareDigest(with wire.Ref, digest uint32) {
-	if none := digest <= protocol.NoView; none || digest == m.digest() {
-		m.difference.count = 0
-		if !none { // another member has the same view
-			m.solitude.outdated = false
-		}
-		return
+func (a *antiEntropy) noteDigest(with wire.Ref, digest uint32) (same bool) {
+	if none := digest <= protocol.NoView; none || digest == a.detector.digest() {
+		a.difference.count = 0
+		return !none
 	}
-	m.difference.count++
+	a.difference.count++
 	after := compareAfter
-	if m.cfg.Disseminator.Len() > 0 {
+	if a.cfg.Disseminator.Len() > 0 {
 		after = compareAfterNews
 	}
-	if m.difference.count < after || m.SyncInterval <= 0 || m.now < m.difference.nextAt || m.table.self().state != wire.Alive {
-		return
+	if a.difference.count < after || a.SyncInterval <= 0 || a.now < a.difference.nextAt || a.table.self().state != wire.Alive {
+		return false
 	}
-	m.difference.count = 0
-	m.difference.nextAt = m.now + m.compareInterval()
-	m.stats.Differences++
-	m.startComparison(with, false)
+	a.difference.count = 0
+	a.difference.nextAt = a.now + a.compareInterval()
+	a.stats.Differences++
+	a.startComparison(with, false)
+	return false
 }
 
 // compareInterval returns the minimum time between two comparisons because of
 // digests. It grows with the cluster, so that one that changes all the time
 // does not compare all the time.
-func (m *Machine) compareInterval() time.Duration {
-	return m.ProbeInterval * time.Duration(2+m.table.live/256)
+func (a *antiEntropy) compareInterval() time.Duration {
+	return a.ProbeInterval * time.Duration(2+a.table.live/256)
 }
 
 // agreement lists the members that responded with the local digest, one after
@@ -112,35 +107,26 @@ const agreeWanted = 3
 
 // noteAgreement records the digest in an ack, which may have come through a
 // relay.
-func (m *Machine) noteAgreement(with wire.Ref, digest uint32) {
-	a, own := &m.agreement, m.digest()
+func (a *antiEntropy) noteAgreement(with wire.Ref, digest uint32) {
+	ag, own := &a.agreement, a.detector.digest()
 	if digest <= protocol.NoView {
 		return
 	}
-	if digest != own || a.view != own {
-		a.view, a.with, a.differs = own, a.with[:0], ""
+	if digest != own || ag.view != own {
+		ag.view, ag.with, ag.differs = own, ag.with[:0], ""
 	}
 	switch {
 	case digest != own:
-		a.differs = m.table.name(with)
-	case len(a.with) < agreeWanted && !slices.Contains(a.with, with):
-		a.with = append(a.with, with)
+		ag.differs = a.table.name(with)
+	case len(ag.with) < agreeWanted && !slices.Contains(ag.with, with):
+		ag.with = append(ag.with, with)
 	}
 }
 
-// Agreement returns the number of members that have responded with the current
-// local digest, the number that is enough, and the last member that has
-// responded with another one, or "".
-func (m *Machine) Agreement() (have, want int, differs string) {
-	if m.agreement.view == m.digest() {
-		have, differs = len(m.agreement.with), m.agreement.differs
+// agreed is Machine.Agreement.
+func (a *antiEntropy) agreed() (have, want int, differs string) {
+	if a.agreement.view == a.detector.digest() {
+		have, differs = len(a.agreement.with), a.agreement.differs
 	}
-	return have, min(agreeWanted, m.table.peers()), differs
-}
-
-// Agrees reports whether enough members have responded with the current local
-// digest. It is true for a node without other members.
-func (m *Machine) Agrees() bool {
-	have, want, _ := m.Agreement()
-	return have >= want
+	return have, min(agreeWanted, a.table.peers()), differs
 }

@@ -99,24 +99,6 @@ func (m *Machine) heardDuring(p *probe, missedNacks int) bool {
 	return missedNacks < p.asked || m.health.PacketsBlocked() && m.health.HeardSince(p.began)
 }
 
-// noteStreams records whether the sender of a Comparison responds over streams. If
-// it does not, it looks healthy until something needs a stream.
-func (m *Machine) noteStreams(s *wire.Sender, from Path) {
-	c := &m.comparison
-	ref, ok := m.table.find(s.Name)
-	if !ok || !c.periodic || !m.cfg.Streams {
-		return
-	}
-	blocked := !from.Stream
-	if blocked {
-		m.stats.StreamsBlocked++
-	}
-	if m.table.setBlocked(ref, streamsBlocked, blocked) && blocked {
-		m.out.event(Event{Kind: StreamsBlocked, After: m.table.member(ref)})
-	}
-	c.periodic = false
-}
-
 // StreamsBlocked reports whether the named member responds to packets, but not
 // over streams.
 func (m *Machine) StreamsBlocked(name string) bool {

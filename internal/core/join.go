@@ -59,36 +59,17 @@ func (j *joins) find(seq uint32, stream bool) int {
 // periodic sync fails after four lost packets of one page.
 const joinTimeout = 30 * time.Second
 
-func (m *Machine) joinTime(j *join) time.Duration {
+func (a *antiEntropy) joinTime(j *join) time.Duration {
 	if j.periodic {
-		return 4 * m.ProbeTimeout
+		return 4 * a.ProbeTimeout
 	}
 	return joinTimeout
 }
 
-// Join sends the local member list to an address and requests the list there.
-// It ends with an event Synced, Refused or Unanswered with the returned number.
-func (m *Machine) Join(now time.Duration, addr string) uint32 {
-	m.begin(now)
-	m.clearProbation() // the user wants this node to return
-	return m.startJoin(addr)
-}
-
-// Rejoin is a Join that the node starts by itself. It does not end a probation.
-// Otherwise a node with a bad link would end its own each time it contacts the
-// seeds.
-func (m *Machine) Rejoin(now time.Duration, addr string) uint32 {
-	m.begin(now)
-	return m.startJoin(addr)
-}
-
-// Knock asks whether a node runs at an address. It costs one packet, while a
-// stream to a silent address takes seconds. A response causes the event Knocked
-// with the returned number. The Machine keeps nothing about it.
-func (m *Machine) Knock(now time.Duration, addr string) uint32 {
-	m.begin(now)
-	msg := m.out.newPacket(addr, protocol.Compare)
-	msg.Seq, msg.Payload = m.nextSeq(), noBucket
+// knock is Machine.Knock.
+func (a *antiEntropy) knock(addr string) uint32 {
+	msg := a.out.newPacket(addr, protocol.Compare)
+	msg.Seq, msg.Payload = a.nextSeq(), noBucket
 	return msg.Seq
 }
 
@@ -96,45 +77,43 @@ func (m *Machine) Knock(now time.Duration, addr string) uint32 {
 var noBucket = make([]byte, bucketBytes)
 
 // startJoin starts an exchange of member lists that ends with an event.
-func (m *Machine) startJoin(addr string) uint32 {
-	id := m.nextSeq()
-	if len(m.joins.pending) >= maxJoins {
-		m.stats.JoinsShed++
-		m.out.event(Event{Kind: Unanswered, Seq: id})
+func (a *antiEntropy) startJoin(addr string) uint32 {
+	id := a.nextSeq()
+	if len(a.joins.pending) >= maxJoins {
+		a.stats.JoinsShed++
+		a.out.event(Event{Kind: Unanswered, Seq: id})
 		return id
 	}
-	m.addJoin(join{id: id, seq: id, addr: addr, packets: !m.cfg.Streams})
+	a.addJoin(join{id: id, seq: id, addr: addr, packets: !a.cfg.Streams})
 	return id
 }
 
-func (m *Machine) addJoin(j join) {
-	j.retryAt, j.endAt = noDeadline, m.now+m.joinTime(&j)
-	m.sendSync(&j)
-	m.joins.pending = append(m.joins.pending, j)
+func (a *antiEntropy) addJoin(j join) {
+	j.retryAt, j.endAt = noDeadline, a.now+a.joinTime(&j)
+	a.sendSync(&j)
+	a.joins.pending = append(a.joins.pending, j)
 }
 
-// Abandon ends a join without an event.
-func (m *Machine) Abandon(now time.Duration, seq uint32) {
-	m.begin(now)
-	m.joins.pending = slices.DeleteFunc(m.joins.pending, func(j join) bool { return j.id == seq })
+func (a *antiEntropy) abandon(seq uint32) {
+	a.joins.pending = slices.DeleteFunc(a.joins.pending, func(j join) bool { return j.id == seq })
 }
 
-func (m *Machine) sendSync(j *join) {
-	m.stats.Syncs++
-	msg := m.out.newMessage(j.addr, protocol.Sync, !j.packets)
+func (a *antiEntropy) sendSync(j *join) {
+	a.stats.Syncs++
+	msg := a.out.newMessage(j.addr, protocol.Sync, !j.packets)
 	msg.Seq, *protocol.FirstRow(msg) = j.seq, j.theirRow
 	if !j.packets {
-		j.retryAt = m.now + 2*m.ProbeTimeout
-		m.addTable(msg)
+		j.retryAt = a.now + 2*a.ProbeTimeout
+		a.addTable(msg)
 		return
 	}
-	j.retryAt = m.now + m.ProbeTimeout
-	if j.tries++; m.cfg.Streams && j.tries >= maxPageTries {
+	j.retryAt = a.now + a.ProbeTimeout
+	if j.tries++; a.cfg.Streams && j.tries >= maxPageTries {
 		j.retryAt = noDeadline
 	}
-	j.nextRow = m.addPage(msg, j.ourRow)
+	j.nextRow = a.addPage(msg, j.ourRow)
 	if j.theirRow == 0 {
-		if short := m.cfg.PacketBytes/maxAmplification + 1 - m.cfg.MessageSize(msg); short > 0 {
+		if short := a.cfg.PacketBytes/maxAmplification + 1 - a.cfg.MessageSize(msg); short > 0 {
 			msg.Payload = padding[:min(short, len(padding))]
 		}
 	}
@@ -144,27 +123,24 @@ func (m *Machine) sendSync(j *join) {
 // stream may still bring the whole list.
 const maxPageTries = 4
 
-// StreamFailed reports that the stream of a join or sync could not be opened. It
-// returns false if the join has ended with that, and true if it goes on in
-// packets, which end it with an event.
-func (m *Machine) StreamFailed(now time.Duration, seq uint32) bool {
-	m.begin(now)
-	if seq == m.comparison.seq && seq != 0 {
-		m.comparison.endAt = m.now // see repeatComparison
+// streamFailed is Machine.StreamFailed.
+func (a *antiEntropy) streamFailed(seq uint32) bool {
+	if seq == a.comparison.seq && seq != 0 {
+		a.comparison.endAt = a.now // see repeatComparison
 		return true
 	}
-	i := slices.IndexFunc(m.joins.pending, func(j join) bool { return j.id == seq })
+	i := slices.IndexFunc(a.joins.pending, func(j join) bool { return j.id == seq })
 	if i < 0 {
 		return false
 	}
-	j := &m.joins.pending[i]
+	j := &a.joins.pending[i]
 	if j.tries >= maxPageTries && j.theirRow == 0 {
-		m.joins.pending = slices.Delete(m.joins.pending, i, i+1)
+		a.joins.pending = slices.Delete(a.joins.pending, i, i+1)
 		return false
 	}
-	j.endAt = min(j.endAt, m.now+maxPageTries*m.ProbeTimeout)
+	j.endAt = min(j.endAt, a.now+maxPageTries*a.ProbeTimeout)
 	if !j.packets {
-		j.retryAt = m.now
+		j.retryAt = a.now
 	}
 	return true
 }
@@ -175,16 +151,16 @@ var padding = make([]byte, 1<<15)
 // isNews reports whether other members may lack the updates in a response. That
 // is the case if this node had peers before: two clusters may have met. The
 // updates that a new member receives are known to all others.
-func (m *Machine) isNews(from Path, seq uint32) bool {
-	if m.SpreadLists {
+func (a *antiEntropy) isNews(from Path, seq uint32) bool {
+	if a.SpreadLists {
 		return true
 	}
-	alone := m.table.peers() == 0
-	i := m.joins.find(seq, from.Stream)
+	alone := a.table.peers() == 0
+	i := a.joins.find(seq, from.Stream)
 	if i < 0 {
 		return !alone
 	}
-	j := &m.joins.pending[i]
+	j := &a.joins.pending[i]
 	if j.theirRow == 0 { // this is the first page
 		j.isNews = !alone
 	}
@@ -193,45 +169,62 @@ func (m *Machine) isNews(from Path, seq uint32) bool {
 
 // failJoin ends a join with an address at which the responding process is this
 // node itself, or has its name as namesake says.
-func (m *Machine) failJoin(from Path, seq uint32, namesake string) {
-	if i := m.joins.find(seq, from.Stream); i >= 0 {
-		m.endJoin(i, Unanswered, namesake)
+func (a *antiEntropy) failJoin(from Path, seq uint32, namesake string) {
+	if i := a.joins.find(seq, from.Stream); i >= 0 {
+		a.endJoin(i, Event{Kind: Unanswered, By: namesake})
+	}
+}
+
+// receiveRefusal processes the message that another node does not admit this
+// one. Without a matching request it may be forged, as any packet, so it is
+// only reported.
+func (a *antiEntropy) receiveRefusal(from Path, msg *wire.Message) {
+	reason := string(msg.Payload[:min(len(msg.Payload), protocol.MaxReasonBytes)])
+	refused := Event{Kind: Refused, By: a.table.keepName(msg.Sender.Name), Text: reason}
+	switch i := a.joins.find(msg.Seq, from.Stream); {
+	case msg.Seq == 0 || i < 0:
+		a.out.event(refused)
+	case !a.joins.pending[i].packets && !from.Stream:
+		a.stats.MessagesRefused++
+	default:
+		a.endJoin(i, refused)
 	}
 }
 
 // endJoin removes a join that has ended, and reports it unless it is periodic.
-func (m *Machine) endJoin(i int, kind EventKind, by string) {
-	j := m.joins.pending[i]
-	m.joins.pending = slices.Delete(m.joins.pending, i, i+1)
+func (a *antiEntropy) endJoin(i int, result Event) {
+	j := a.joins.pending[i]
+	a.joins.pending = slices.Delete(a.joins.pending, i, i+1)
 	if j.periodic {
 		return
 	}
-	m.out.event(Event{Kind: kind, Seq: j.id, By: by})
-	if kind == Synced {
+	result.Seq = j.id
+	a.out.event(result)
+	if result.Kind == Synced {
 		// The member on the other side gossips about this node, too.
 		// But when many nodes join at once, it chooses random members,
 		// most of which joined later and know this node already. The
 		// members that do not are those that it has just sent.
-		m.gossip.disseminate(m.claim(wire.Self))
+		a.gossip.disseminate(a.detector.claim(wire.Self))
 	}
 }
 
 // advanceJoins requests lost pages again, and ends the joins that have timed
 // out.
-func (m *Machine) advanceJoins() {
-	if m.now < m.joins.deadline() {
+func (a *antiEntropy) advanceJoins() {
+	if a.now < a.joins.deadline() {
 		return
 	}
-	for i := range m.joins.pending {
-		if j := &m.joins.pending[i]; m.now >= j.retryAt && m.now < j.endAt {
+	for i := range a.joins.pending {
+		if j := &a.joins.pending[i]; a.now >= j.retryAt && a.now < j.endAt {
 			j.packets = j.packets || !j.deferred
 			j.deferred = false
-			m.sendSync(j)
+			a.sendSync(j)
 		}
 	}
-	for i := len(m.joins.pending) - 1; i >= 0; i-- {
-		if m.now >= m.joins.pending[i].endAt {
-			m.endJoin(i, Unanswered, "")
+	for i := len(a.joins.pending) - 1; i >= 0; i-- {
+		if a.now >= a.joins.pending[i].endAt {
+			a.endJoin(i, Event{Kind: Unanswered})
 		}
 	}
 }

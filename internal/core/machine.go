@@ -18,47 +18,40 @@ type Machine struct {
 	next    timers
 	scratch scratch
 
-	table      table
-	probe      probe
-	relays     relays
-	suspicions suspicions
-	health     health.Local
-	neighbour  neighbour
-	solitude   solitude
-	outage     outage
-	conflict   conflict
-	verdict    verdict
-	probation  probation
-	reach      reach
-	witnesses  witnesses
-	departure  departure
-	joins      joins
-	comparison comparison
-	displaced  comparison // with a restarted member; see welcomeAgain
-	difference difference
-	responses  responses
-	questions  questions
-	agreement  agreement
-	messages   messages
-	gossip     gossip
-	receiver   uint32 // protocol.NameHash of the local name
+	table       table
+	probe       probe
+	relays      relays
+	suspicions  suspicions
+	health      health.Local
+	neighbour   neighbour
+	solitude    solitude
+	outage      outage
+	conflict    conflict
+	verdict     verdict
+	probation   probation
+	reach       reach
+	witnesses   witnesses
+	departure   departure
+	questions   questions
+	antiEntropy antiEntropy
+	messages    messages
+	gossip      gossip
+	receiver    uint32 // protocol.NameHash of the local name
 }
 
 // timers are the times at which periodic work is due, or noDeadline.
 type timers struct {
-	probe, sync, exchange, reconnect, sweep time.Duration
+	probe, reconnect, sweep time.Duration
 }
 
 func (t *timers) deadline() time.Duration {
-	return min(t.probe, t.sync, t.exchange, t.reconnect, t.sweep)
+	return min(t.probe, t.reconnect, t.sweep)
 }
 
 // scratch is memory that is used again, so that steady traffic allocates
 // nothing. Its content is valid within one function.
 type scratch struct {
-	picked, best []wire.Ref    // by pick
-	fingerprints []fingerprint // the rows of another member, in a comparison
-	rows         []wire.Ref    // the rows for the next Sync or SyncReply
+	picked, best []wire.Ref // by pick
 }
 
 // New returns a Machine that knows only the local member. All times are
@@ -66,7 +59,7 @@ type scratch struct {
 func New(cfg Config, now time.Duration) *Machine {
 	m := &Machine{
 		env:      newEnv(cfg, now),
-		next:     timers{sync: noDeadline, exchange: noDeadline, reconnect: noDeadline, sweep: noDeadline},
+		next:     timers{reconnect: noDeadline, sweep: noDeadline},
 		receiver: protocol.NameHash(cfg.Name), neighbour: neighbour{position: protocol.Position(cfg.Name)},
 	}
 	m.health = health.New(health.Config{Period: cfg.ProbeInterval, Timeout: cfg.ProbeTimeout, MaxScore: cfg.HealthMax}, now)
@@ -74,15 +67,10 @@ func New(cfg Config, now time.Duration) *Machine {
 	// A random phase, so that nodes that started together do not probe at
 	// the same time.
 	m.next.probe = now + m.jitter(cfg.ProbeInterval)
-	if cfg.SyncInterval > 0 {
-		m.next.sync = now + cfg.SyncInterval/2 + m.jitter(cfg.SyncInterval)
-		if cfg.MaxStateBytes > 0 {
-			m.next.exchange = now + cfg.SyncInterval/2 + m.jitter(cfg.SyncInterval)
-		}
-	}
 	m.out = newOutbox(&m.cfg, &m.table)
 	m.gossip = newGossip(&m.env, &m.table, &m.out, &m.health, m)
 	m.messages = messages{env: &m.env, table: &m.table, out: &m.out, detector: m}
+	m.antiEntropy = newAntiEntropy(&m.env, &m.table, &m.out, &m.gossip, m)
 	return m
 }
 
@@ -103,7 +91,7 @@ func (m *Machine) Receive(now time.Duration, from Path, msg *wire.Message) {
 		return
 	}
 	m.findSender(&msg.Sender)
-	restarted := m.isRestart(&msg.Sender)
+	restarted := m.antiEntropy.isRestart(&msg.Sender)
 	m.noteMessage(from)
 	m.noteAddressed(msg)
 	m.applyClaims(from, msg)
@@ -120,26 +108,26 @@ func (m *Machine) Receive(now time.Duration, from Path, msg *wire.Message) {
 	case protocol.Nack:
 		m.receiveNack(from, msg)
 	case protocol.Sync:
-		m.receiveSync(from, msg)
+		m.antiEntropy.receiveSync(from, msg)
 	case protocol.SyncReply:
-		m.receiveSyncReply(from, msg)
+		m.antiEntropy.receiveSyncReply(from, msg)
 	case protocol.Compare:
-		m.receiveCompare(from, msg)
+		m.antiEntropy.receiveCompare(from, msg)
 	case protocol.Comparison:
-		m.receiveComparison(from, msg)
+		m.antiEntropy.receiveComparison(from, msg)
 	case protocol.User:
 		m.messages.receive(from, msg)
 	case protocol.Receipt:
 		m.messages.receiveReceipt(msg)
 	case protocol.Refusal:
-		m.receiveRefusal(from, msg)
+		m.antiEntropy.receiveRefusal(from, msg)
 	case protocol.UserState:
-		m.receiveUserState(from, msg)
+		m.antiEntropy.receiveUserState(from, msg)
 	}
 	m.correctSender(from, msg)
 	m.checkAfter(from, msg)
 	if restarted {
-		m.welcomeBack(from, msg)
+		m.antiEntropy.welcomeBack(from, msg)
 	}
 }
 
@@ -150,15 +138,13 @@ func (m *Machine) Tick(now time.Duration) {
 	m.advanceProbe(&m.probe)
 	m.advanceChecks()
 	m.expireSuspicions()
-	m.advanceJoins()
+	m.antiEntropy.advanceJoins()
 	m.advanceDeparture()
 	m.endProbation()
 	m.advanceCheck()
 	m.endSolitude()
 	m.startProbe()
-	m.startSync()
-	m.repeatComparison()
-	m.startStateExchange()
+	m.antiEntropy.tick()
 	m.sweep()
 	m.reconnect()
 	m.gossip.tick()
@@ -168,8 +154,8 @@ func (m *Machine) Tick(now time.Duration) {
 // Deadline returns the time at which Tick next has work.
 func (m *Machine) Deadline() time.Duration {
 	return min(m.next.deadline(), m.gossip.deadline(), m.probe.deadline(), m.outage.deadline(), m.solitude.deadline(),
-		m.relays.deadline(), m.suspicions.deadline(), m.comparison.deadline(),
-		m.joins.deadline(), m.departure.deadline(), m.probation.deadline(), m.reach.deadline(), m.messages.deadline())
+		m.relays.deadline(), m.suspicions.deadline(), m.antiEntropy.deadline(),
+		m.departure.deadline(), m.probation.deadline(), m.reach.deadline(), m.messages.deadline())
 }
 
 // Packets returns the messages to send after the last input.

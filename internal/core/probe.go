@@ -62,7 +62,7 @@ func (m *Machine) startProbe() {
 	}
 	m.health.NotePeriod(m.seq)
 	m.checkIsolation()
-	m.welcomeAgain()
+	m.antiEntropy.welcomeAgain()
 	ref, ok := m.nextTarget()
 	if !ok {
 		return
@@ -327,14 +327,14 @@ func (m *Machine) ackProbe(from Path, msg *wire.Message) bool {
 				m.messages.reportPing(p.ref, m.now-p.began, msg.Payload)
 			}
 		}
-		m.noteAgreement(p.ref, view)
-		m.compareDigest(p.ref, view)
+		m.antiEntropy.noteAgreement(p.ref, view)
+		m.noteDigest(p.ref, view)
 	} else if m.table.is(p.ref, p.name, p.epoch) { // a relay forwards the digest, too
 		m.noteWitness(p.ref, msg.Sender.Name)
 		if m.solitude.endAt != 0 && m.table.rows[p.ref].private != 0 { // there may be no other way to it
 			m.show(p.ref, 0, protocol.Refuted)
 		}
-		m.noteAgreement(p.ref, view)
+		m.antiEntropy.noteAgreement(p.ref, view)
 	}
 	return true
 }

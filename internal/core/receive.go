@@ -21,7 +21,7 @@ func (m *Machine) accept(from Path, msg *wire.Message) bool {
 		if msg.Sender.Epoch == m.table.epoch() {
 			m.stats.MessagesReflected++
 			if msg.Kind == protocol.Sync { // no other node will respond
-				m.failJoin(from, msg.Seq, "")
+				m.antiEntropy.failJoin(from, msg.Seq, "")
 			}
 		} else {
 			m.receiveFromNamesake(from, msg)
@@ -46,7 +46,7 @@ func (m *Machine) accept(from Path, msg *wire.Message) bool {
 			return false
 		}
 	case protocol.UserState, protocol.UserStateReply:
-		return m.acceptsUserState(from, msg)
+		return m.antiEntropy.acceptsUserState(from, msg)
 	case protocol.PingReq, protocol.Gossip:
 		if from.Stream && !isAddressCheck(msg) {
 			m.stats.MessagesRefused++
@@ -67,11 +67,20 @@ func (m *Machine) accept(from Path, msg *wire.Message) bool {
 	return true
 }
 
+// findSender notes the member that sent the message. A sender that was no live
+// member before is a newcomer: it is joining and has no other member to ask.
+func (m *Machine) findSender(s *wire.Sender) {
+	ref, ok := m.table.findSender(s.Name)
+	m.in.sender = s.Name
+	if m.in.newcomer = !ok || !m.table.peer(ref) || m.table.rows[ref].identity.Epoch != s.Epoch; !m.in.newcomer {
+		m.in.from = ref
+	}
+}
+
 // applyClaims applies the updates in a message.
 func (m *Machine) applyClaims(from Path, msg *wire.Message) {
 	isSync := msg.Kind == protocol.Sync || msg.Kind == protocol.SyncReply
-	spread := msg.Kind != protocol.SyncReply || m.isNews(from, msg.Seq)
-	m.in.sender = msg.Sender.Name
+	spread := msg.Kind != protocol.SyncReply || m.antiEntropy.isNews(from, msg.Seq)
 	if n := min(len(msg.Updates), m.cfg.MaxMembers); msg.Kind == protocol.SyncReply && m.table.size() == 1 && n > minSlots {
 		m.table.reserve(n) // this node joins: nearly all are new
 		m.out.reserveEvents(n)
@@ -95,13 +104,12 @@ func (m *Machine) receivePing(from Path, msg *wire.Message) {
 		if !m.health.Lagging() { // otherwise it may just have waited for this node
 			m.notePackets(m.in.from, true)
 		}
-		m.listNewer(msg.Updates)
-		m.addRows(ack, true)
+		m.antiEntropy.addNewer(ack, msg.Updates)
 	}
 	m.messages.addAckPayload(ack, from)
 	m.gossip.piggyback(ack)
 	if ref, ok := m.table.find(msg.Sender.Name); ok && m.table.is(ref, msg.Sender.Name, msg.Sender.Epoch) && m.table.peer(ref) {
-		m.compareDigest(ref, *protocol.ViewDigest(msg))
+		m.noteDigest(ref, *protocol.ViewDigest(msg))
 	}
 }
 

@@ -141,7 +141,7 @@ func (m *Machine) receiveFromNamesake(from Path, msg *wire.Message) {
 	case protocol.Sync:
 		m.out.newResponse(from, protocol.SyncReply).Seq = msg.Seq
 	case protocol.SyncReply:
-		m.failJoin(from, msg.Seq, m.cfg.Name)
+		m.antiEntropy.failJoin(from, msg.Seq, m.cfg.Name)
 	}
 	addr := from.Addr
 	if from.Stream { // addr is only valid for the response

@@ -160,3 +160,11 @@ func (m *Machine) checkPrivate() (remain bool) {
 	}
 	return remain
 }
+
+// noteDigest passes the digest from a ping or an ack on. If another member has
+// the same view, that of this node is not outdated.
+func (m *Machine) noteDigest(of wire.Ref, digest uint32) {
+	if m.antiEntropy.noteDigest(of, digest) {
+		m.solitude.outdated = false
+	}
+}

@@ -19,103 +19,111 @@ import (
 //
 // This finds the updates that gossip has missed. For failed and departed
 // members, which are in no digest, it is the only way.
-func (m *Machine) startSync() {
-	if m.now < m.next.sync {
+func (a *antiEntropy) startSync() {
+	if a.now < a.nextSync {
 		return
 	}
-	m.next.sync = m.now + m.syncInterval()
-	for _, ref := range m.pick(1, wire.ForSync, wire.Self) {
-		if m.Guest {
-			m.syncWith(m.table.addr(ref), overStreams)
+	a.nextSync = a.now + a.syncInterval()
+	for _, ref := range a.detector.pick(1, wire.ForSync, wire.Self) {
+		if a.Guest {
+			a.syncWith(a.table.addr(ref), overStreams)
 			continue
 		}
-		m.startComparison(ref, true)
+		a.startComparison(ref, true)
 	}
 }
 
 // syncWith exchanges the whole list with a member. No event reports the end.
-func (m *Machine) syncWith(addr string, r route) {
-	j := join{seq: m.nextSeq(), addr: addr, periodic: true, packets: !m.cfg.Streams || r == overPackets}
+func (a *antiEntropy) syncWith(addr string, r route) {
+	j := join{seq: a.nextSeq(), addr: addr, periodic: true, packets: !a.cfg.Streams || r == overPackets}
 	switch {
 	case !j.packets: // there is one response, which needs no state
-		m.sendSync(&j)
-	case len(m.joins.pending) >= maxJoins:
-		m.stats.JoinsShed++
+		a.sendSync(&j)
+	case len(a.joins.pending) >= maxJoins:
+		a.stats.JoinsShed++
 	default:
-		m.addJoin(j)
+		a.addJoin(j)
 	}
 }
 
 // syncInterval returns the time between two syncs. It grows with the logarithm
 // of the cluster size, because the size of a sync grows with the cluster.
-func (m *Machine) syncInterval() time.Duration {
-	return m.SyncInterval * time.Duration(max(ceilLog2(uint64(max(m.table.live, 1)))-4, 1))
+func (a *antiEntropy) syncInterval() time.Duration {
+	return a.SyncInterval * time.Duration(max(ceilLog2(uint64(max(a.table.live, 1)))-4, 1))
 }
 
-func (m *Machine) receiveSync(from Path, msg *wire.Message) {
-	m.stats.SyncsAnswered++
+func (a *antiEntropy) receiveSync(from Path, msg *wire.Message) {
+	a.stats.SyncsAnswered++
 	if *protocol.FirstRow(msg) == protocol.EndOfRows { // part of a comparison
-		m.respondWithRows(from, msg)
+		a.respondWithRows(from, msg)
 		return
 	}
-	reply := m.out.newResponse(from, protocol.SyncReply)
+	reply := a.out.newResponse(from, protocol.SyncReply)
 	reply.Seq = msg.Seq
 	switch {
-	case *protocol.FirstRow(msg) == 0 && !m.in.newcomer && !m.Guest && m.overloaded():
+	case *protocol.FirstRow(msg) == 0 && !a.in.newcomer && !a.Guest && a.overloaded():
 		*protocol.NextRow(reply) = protocol.Later
 		return
 	case from.Stream:
-		m.addTable(reply)
+		a.addTable(reply)
 		return
 	}
-	*protocol.NextRow(reply) = m.addPage(reply, *protocol.FirstRow(msg))
+	*protocol.NextRow(reply) = a.addPage(reply, *protocol.FirstRow(msg))
 }
 
-func (m *Machine) receiveSyncReply(from Path, msg *wire.Message) {
-	if m.receiveRows(msg) {
+func (a *antiEntropy) receiveSyncReply(from Path, msg *wire.Message) {
+	if a.receiveRows(msg) {
 		return
 	}
-	i := m.joins.find(msg.Seq, from.Stream)
+	i := a.joins.find(msg.Seq, from.Stream)
 	if i < 0 {
 		return // a duplicate, or the response to syncWith over a stream
 	}
-	j := &m.joins.pending[i]
+	j := &a.joins.pending[i]
 	if *protocol.NextRow(msg) == protocol.Later {
-		m.stats.Deferred++
-		j.deferred, j.retryAt = true, m.now+m.ProbeInterval+m.jitter(m.ProbeInterval)
+		a.stats.Deferred++
+		j.deferred, j.retryAt = true, a.now+a.ProbeInterval+a.jitter(a.ProbeInterval)
 		return
 	}
 	if !from.Stream && j.turn(*protocol.NextRow(msg)) {
-		j.seq, j.endAt, j.tries = m.nextSeq(), m.now+m.joinTime(j), 0
-		m.sendSync(j)
+		j.seq, j.endAt, j.tries = a.nextSeq(), a.now+a.joinTime(j), 0
+		a.sendSync(j)
 		return
 	}
-	m.endJoin(i, Synced, m.table.keepName(msg.Sender.Name))
+	a.endJoin(i, Event{Kind: Synced, By: a.table.keepName(msg.Sender.Name)})
 }
 
-func (m *Machine) addTable(msg *wire.Message) {
-	msg.Updates = slices.Grow(msg.Updates, m.table.size())
-	msg.Updates = append(msg.Updates, m.claim(wire.Self))
-	for ref := range m.table.refs() {
-		if !m.table.unsettled(ref) {
-			msg.Updates = append(msg.Updates, m.claim(ref))
+// respondWithList responds to a request over a stream with the whole list.
+func (a *antiEntropy) respondWithList(from Path, seq uint32) {
+	a.stats.SyncsAnswered++
+	reply := a.out.newResponse(from, protocol.SyncReply)
+	reply.Seq = seq
+	a.addTable(reply)
+}
+
+func (a *antiEntropy) addTable(msg *wire.Message) {
+	msg.Updates = slices.Grow(msg.Updates, a.table.size())
+	msg.Updates = append(msg.Updates, a.detector.claim(wire.Self))
+	for ref := range a.table.refs() {
+		if !a.table.unsettled(ref) {
+			msg.Updates = append(msg.Updates, a.detector.claim(ref))
 		}
 	}
 }
 
 // addPage adds as many rows as fit into the packet, and returns the first row
 // of the next page, or 0 at the end. The first row is the local member.
-func (m *Machine) addPage(msg *wire.Message, cursor uint32) uint32 {
-	room := m.out.freeBytes(msg)
-	for i := uint64(cursor); i < uint64(len(m.table.rows)); i++ {
+func (a *antiEntropy) addPage(msg *wire.Message, cursor uint32) uint32 {
+	room := a.out.freeBytes(msg)
+	for i := uint64(cursor); i < uint64(len(a.table.rows)); i++ {
 		ref := wire.Ref(i)
-		if !m.table.known(ref) || m.table.unsettled(ref) {
+		if !a.table.known(ref) || a.table.unsettled(ref) {
 			continue
 		}
-		u := m.claim(ref)
-		size := m.out.size(u)
-		if size > m.out.maxUpdate {
-			m.stats.ClaimsOversized++ // too large for any page
+		u := a.detector.claim(ref)
+		size := a.out.size(u)
+		if size > a.out.maxUpdate {
+			a.stats.ClaimsOversized++ // too large for any page
 			continue
 		}
 		if size > room {
@@ -127,40 +135,61 @@ func (m *Machine) addPage(msg *wire.Message, cursor uint32) uint32 {
 	return 0
 }
 
-// receiveVisit responds with the member list to a node that does not send its
-// own. Its user may still decide not to join. The Machine keeps nothing about
-// it. But if there is an admission check, the node has to pass it. Otherwise
-// anybody could read the list.
-func (m *Machine) receiveVisit(from Path, msg *wire.Message) {
-	if reason := m.refusalReason(msg); reason != "" {
-		answer := m.out.newResponse(from, protocol.Refusal)
-		answer.Seq, answer.Payload = msg.Seq, []byte(reason[:min(len(reason), protocol.MaxReasonBytes)])
-		m.stats.Refusals++
-		m.out.event(Event{Kind: Refused, After: wire.Member{Name: m.table.keepName(msg.Sender.Name), Addr: announcedAddr(from, msg)}, Text: reason})
-		return
-	}
-	m.stats.SyncsAnswered++
-	reply := m.out.newResponse(from, protocol.SyncReply)
-	reply.Seq = msg.Seq
-	m.addTable(reply)
+// addNewer adds the rows for which a received update is outdated to a response
+// over a stream.
+func (a *antiEntropy) addNewer(reply *wire.Message, told []wire.Update) {
+	a.listNewer(told)
+	a.addRows(reply, true)
 }
 
-// refusalReason returns the reason for which a visitor is not admitted, or "".
-func (m *Machine) refusalReason(msg *wire.Message) string {
-	if m.cfg.Admit == nil {
-		return ""
-	}
-	for i := range msg.Updates {
-		u := &msg.Updates[i]
-		if u.Name != msg.Sender.Name || protocol.CheckUpdate(u) != nil {
+// listNewer starts the list of rows to send, with those for which a received
+// update is outdated.
+func (a *antiEntropy) listNewer(told []wire.Update) {
+	a.rows = a.rows[:0]
+	for i := range told {
+		ref, ok := a.table.find(told[i].Name)
+		if !ok {
 			continue
 		}
-		err := m.cfg.Admit(u.Member)
-		if err == nil {
-			return ""
+		if ours := a.table.member(ref); wire.Supersedes(&ours, &told[i].Member) {
+			a.rows = append(a.rows, ref)
 		}
-		m.stats.ClaimsRefused++
-		return err.Error()
 	}
-	return "nothing is known of it"
 }
+
+// addRows adds the listed rows to a message, as many as fit, and reports
+// whether all did.
+func (a *antiEntropy) addRows(msg *wire.Message, stream bool) bool {
+	slices.Sort(a.rows)
+	a.rows = slices.Compact(a.rows)
+	room, all, misfits := a.out.freeBytes(msg), true, 0
+	for _, ref := range a.rows {
+		if misfits == maxMisfits {
+			break
+		}
+		if a.table.unsettled(ref) {
+			continue
+		}
+		u := a.detector.claim(ref)
+		if !stream {
+			size := a.out.size(u)
+			switch {
+			case size > a.out.maxUpdate:
+				a.stats.ClaimsOversized++ // too large for any packet
+				continue
+			case size > room:
+				misfits++
+				all = false
+				continue
+			}
+			room -= size
+		}
+		msg.Updates = append(msg.Updates, u)
+	}
+	a.rows = shrink(a.rows)
+	return all
+}
+
+// maxMisfits is the number of rows that find no space, after which a packet counts
+// as full.
+const maxMisfits = 16

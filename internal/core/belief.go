@@ -17,7 +17,7 @@ func (m *Machine) applyClaim(u *wire.Update, fromSync, spread bool) {
 	}
 	ref, known := m.table.find(u.Name)
 	if known && ref == wire.Self {
-		m.applyClaimAboutSelf(u)
+		m.refutation.applyClaim(u)
 		return
 	}
 	if !known {
@@ -203,6 +203,15 @@ func (m *Machine) reportChange(ref wire.Ref, before wire.Member, reason protocol
 	})
 }
 
+// tellVerdict tells a member that it was declared failed in an incarnation. If it
+// was paused only briefly, it refutes the suspicion first. Then no member holds
+// it for failed any more, and it would not hear that it was.
+func (m *Machine) tellVerdict(ref wire.Ref, incarnation uint32) {
+	u := wire.Update{Member: m.table.member(ref), From: m.cfg.Name}
+	u.State, u.Incarnation = wire.Failed, incarnation
+	m.sendUpdate(ref, u)
+}
+
 // explain adjusts the reason of a change to the previous state.
 func explain(before, after *wire.Member, reason protocol.Reason) protocol.Reason {
 	switch {
@@ -227,24 +236,17 @@ func (m *Machine) updateSelector(ref wire.Ref, before, after *wire.Member) {
 
 // claim returns the local state of a member as an update.
 func (m *Machine) claim(ref wire.Ref) wire.Update {
-	u := wire.Update{Member: m.table.member(ref)}
-	if ref == wire.Self && m.isOut() {
-		u.State, u.Incarnation = wire.Failed, m.probation.incarnation
-		u.Age = uint32((m.now - m.probation.declaredAt + time.Second - 1) / time.Second)
-		return u
+	if ref == wire.Self {
+		return m.refutation.claim()
 	}
-	switch u.State {
-	case wire.Suspect:
+	u := m.table.claim(ref, m.now)
+	if u.State == wire.Suspect {
 		if s := m.suspicions.of(ref); s != nil {
 			u.From = s.accusers[0]
 		}
-	case wire.Failed, wire.Left:
-		// Rounded up. Otherwise a tombstone would become younger each
-		// time that it is sent.
-		u.Age = uint32((max(m.now-m.table.changed[ref], 0) + time.Second - 1) / time.Second)
 	}
 	return u
 }
 
 // digest returns the digest of the live members that this node knows.
-func (m *Machine) digest() uint32 { return m.table.digest(!m.isOut()) }
+func (m *Machine) digest() uint32 { return m.table.digest(!m.refutation.isOut()) }

@@ -52,7 +52,7 @@ func (m *Machine) SetAckPayload(now time.Duration, payload []byte) {
 // It ends with an event Synced, Refused or Unanswered with the returned number.
 func (m *Machine) Join(now time.Duration, addr string) uint32 {
 	m.begin(now)
-	m.clearProbation() // the user wants this node to return
+	m.refutation.clearProbation() // the user wants this node to return
 	return m.antiEntropy.startJoin(addr)
 }
 
@@ -84,4 +84,46 @@ func (m *Machine) Abandon(now time.Duration, seq uint32) {
 func (m *Machine) StreamFailed(now time.Duration, seq uint32) bool {
 	m.begin(now)
 	return m.antiEntropy.streamFailed(seq)
+}
+
+// SetMeta changes and announces the local metadata.
+func (m *Machine) SetMeta(now time.Duration, meta string) {
+	m.begin(now)
+	m.refutation.changeIdentity(func(identity *Identity) { identity.Meta = meta })
+}
+
+// SetToken changes and announces the local credential.
+func (m *Machine) SetToken(now time.Duration, token string) {
+	m.begin(now)
+	m.refutation.changeIdentity(func(identity *Identity) { identity.Token = token })
+}
+
+// SetAddr changes and announces the local address. This node has failed at the
+// old one, perhaps, but not at the new one.
+func (m *Machine) SetAddr(now time.Duration, addr string) {
+	m.begin(now)
+	m.refutation.setAddr(addr)
+}
+
+// Renew begins another epoch, because members have accepted something that was
+// forged in the name of this node.
+func (m *Machine) Renew(now time.Duration) {
+	m.begin(now)
+	m.refutation.renew()
+}
+
+// RequestPing requests one ping to the announced address from the node at an
+// address, unless it is known to be reached. Before a join, this costs no time:
+// the ping arrives before the member list.
+func (m *Machine) RequestPing(now time.Duration, to string) {
+	m.begin(now)
+	m.refutation.requestOnePing(to)
+}
+
+// CheckAddress starts a check of the announced address through the node at an
+// address. It returns false if the address is known to be reached. Otherwise an
+// event AddressChecked follows.
+func (m *Machine) CheckAddress(now time.Duration, to string) bool {
+	m.begin(now)
+	return m.refutation.checkAddress(to)
 }

@@ -109,19 +109,14 @@ const refusalShare = 4
 // process ends.
 func (m *Machine) Leave(now time.Duration) {
 	m.begin(now)
-	before := m.Local()
-	if before.State == wire.Left {
+	if m.table.self().state == wire.Left {
 		return
 	}
-	m.nextIncarnation(m.table.self().identity)
-	m.table.leave(m.now)
 	m.probe.active, m.outage = false, outage{}
 	m.suspicions.clear()
-	m.stopCheck()
 	m.antiEntropy.stop()
 	m.next.probe, m.next.reconnect = noDeadline, noDeadline
-	m.out.event(Event{Kind: LocalChanged, Before: before, After: m.Local(), Reason: protocol.Announced})
-	m.gossip.disseminate(m.claim(wire.Self))
+	m.refutation.leave()
 	m.gossip.hurry()
 	m.departure = departure{active: true, want: max(minNotices, ceilLog2(uint64(m.table.live)+1)), retryAt: m.now}
 	m.advanceDeparture()

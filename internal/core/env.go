@@ -29,10 +29,6 @@ type input struct {
 	from     wire.Ref // of the sender, or wire.Self if it was no live member before this message
 	newcomer bool     // the sender was no live member before this message
 	refusal  error    // the reason for which an update of the sender about itself is not admitted
-
-	aboutUs      bool // an update was about this node
-	wrongAboutUs bool // such an update was wrong; the response corrects it
-	accused      bool // such an update said that this node is suspect or has failed
 }
 
 func newEnv(cfg Config, now time.Duration) env {
@@ -62,3 +58,9 @@ func (e *env) jitter(d time.Duration) time.Duration {
 
 // noDeadline is later than all times.
 const noDeadline = time.Duration(1<<63 - 1)
+
+// reconnectInterval returns ReconnectInterval ±25 %, so that nodes that lost
+// each other at the same time do not retry at the same time.
+func (e *env) reconnectInterval() time.Duration {
+	return e.ReconnectInterval - e.ReconnectInterval/4 + e.jitter(e.ReconnectInterval/2)
+}

@@ -78,9 +78,6 @@ func (m *Machine) doubtRefusal(p *probe) {
 
 // noteMessage records that a message has arrived from another node.
 func (m *Machine) noteMessage(from Path) {
-	if !from.Stream {
-		m.reach.packetsUntil = m.now + packetPeriods*m.ProbeInterval
-	}
 	if m.health.Isolated() {
 		m.out.event(Event{Kind: Reconnected})
 	}

@@ -26,10 +26,7 @@ type Machine struct {
 	neighbour   neighbour
 	solitude    solitude
 	outage      outage
-	conflict    conflict
-	verdict     verdict
-	probation   probation
-	reach       reach
+	refutation  refutation
 	witnesses   witnesses
 	departure   departure
 	questions   questions
@@ -71,6 +68,7 @@ func New(cfg Config, now time.Duration) *Machine {
 	m.gossip = newGossip(&m.env, &m.table, &m.out, &m.health, m)
 	m.messages = messages{env: &m.env, table: &m.table, out: &m.out, detector: m}
 	m.antiEntropy = newAntiEntropy(&m.env, &m.table, &m.out, &m.gossip, m)
+	m.refutation = refutation{env: &m.env, table: &m.table, out: &m.out, gossip: &m.gossip, health: &m.health, detector: m}
 	return m
 }
 
@@ -93,7 +91,7 @@ func (m *Machine) Receive(now time.Duration, from Path, msg *wire.Message) {
 	m.findSender(&msg.Sender)
 	restarted := m.antiEntropy.isRestart(&msg.Sender)
 	m.noteMessage(from)
-	m.noteAddressed(msg)
+	m.refutation.noteMessage(from, msg)
 	m.applyClaims(from, msg)
 	if m.refuseSender(from, msg) {
 		return
@@ -125,7 +123,7 @@ func (m *Machine) Receive(now time.Duration, from Path, msg *wire.Message) {
 		m.antiEntropy.receiveUserState(from, msg)
 	}
 	m.correctSender(from, msg)
-	m.checkAfter(from, msg)
+	m.refutation.checkAfter(from, msg)
 	if restarted {
 		m.antiEntropy.welcomeBack(from, msg)
 	}
@@ -140,8 +138,7 @@ func (m *Machine) Tick(now time.Duration) {
 	m.expireSuspicions()
 	m.antiEntropy.advanceJoins()
 	m.advanceDeparture()
-	m.endProbation()
-	m.advanceCheck()
+	m.refutation.tick()
 	m.endSolitude()
 	m.startProbe()
 	m.antiEntropy.tick()
@@ -155,7 +152,7 @@ func (m *Machine) Tick(now time.Duration) {
 func (m *Machine) Deadline() time.Duration {
 	return min(m.next.deadline(), m.gossip.deadline(), m.probe.deadline(), m.outage.deadline(), m.solitude.deadline(),
 		m.relays.deadline(), m.suspicions.deadline(), m.antiEntropy.deadline(),
-		m.departure.deadline(), m.probation.deadline(), m.reach.deadline(), m.messages.deadline())
+		m.departure.deadline(), m.refutation.deadline(), m.messages.deadline())
 }
 
 // Packets returns the messages to send after the last input.
@@ -221,15 +218,14 @@ func (m *Machine) Stats() Stats { return m.stats }
 func (m *Machine) Resumed(now, pause time.Duration) {
 	m.begin(now)
 	m.health.NotePause(pause)
-	if pause >= m.ProbeTimeout {
-		m.probation.excusedUntil = m.now + m.ProbeInterval
-	}
+	m.refutation.notePause(pause)
 }
 
 func (m *Machine) begin(now time.Duration) {
 	m.advance(now)
 	m.health.Advance(m.now, m.Deadline())
 	m.out.reset()
+	m.refutation.begin()
 }
 
 // ClearOutputs removes the outputs of the last input, which the caller has passed

@@ -1,10 +1,6 @@
 package core
 
-import (
-	"time"
-
-	"github.com/swim-go/swim/wire"
-)
+import "github.com/swim-go/swim/wire"
 
 // Other protocols of a node need to know the members, too. They can use the
 // Machine between two of its inputs.
@@ -43,14 +39,4 @@ func (m *Machine) PacketsBlocked() bool { return m.health.PacketsBlocked() }
 func (m *Machine) BlocksPackets(name string) bool {
 	ref, ok := m.table.find(name)
 	return ok && m.blocksPackets(ref)
-}
-
-// Renew begins another epoch, because members have accepted something that was
-// forged in the name of this node.
-func (m *Machine) Renew(now time.Duration) {
-	m.begin(now)
-	if before := m.Local(); before.State != wire.Left {
-		m.startEpoch(before.Epoch + 1)
-		m.refute(before)
-	}
 }

@@ -57,9 +57,9 @@ func (p *probation) deadline() time.Duration {
 }
 
 // delaysRefutation reports whether the refutation of an update has to wait.
-func (m *Machine) delaysRefutation(u *wire.Update) bool {
-	p := &m.probation
-	if m.ReturnDelay <= 0 || m.table.peers() <= 1 { // of two members, one that returns is not too many
+func (r *refutation) delaysRefutation(u *wire.Update) bool {
+	p := &r.probation
+	if r.ReturnDelay <= 0 || r.table.peers() <= 1 { // of two members, one that returns is not too many
 		return false
 	}
 	if u.State != wire.Failed {
@@ -68,13 +68,13 @@ func (m *Machine) delaysRefutation(u *wire.Update) bool {
 		return p.waiting && u.Incarnation <= p.incarnation
 	}
 	if p.waiting { // the same verdict from another member
-		p.incarnation, p.accuser = max(p.incarnation, u.Incarnation), m.table.keepName(m.in.sender)
+		p.incarnation, p.accuser = max(p.incarnation, u.Incarnation), r.table.keepName(r.in.sender)
 		return true
 	}
-	if m.now < p.excusedUntil || m.lost(u.From) || m.lost(m.in.sender) || !m.startDelay() {
+	if r.now < p.excusedUntil || r.lost(u.From) || r.lost(r.in.sender) || !r.startDelay() {
 		return false
 	}
-	p.waiting, p.incarnation, p.accuser = true, u.Incarnation, m.table.keepName(m.in.sender)
+	p.waiting, p.incarnation, p.accuser = true, u.Incarnation, r.table.keepName(r.in.sender)
 	return true
 }
 
@@ -82,37 +82,48 @@ func (m *Machine) delaysRefutation(u *wire.Update) bool {
 // network was cut between the two, and neither is the problem. If this node
 // waited, the members on its own side would hear of the verdict, and declare it
 // failed as well.
-func (m *Machine) lost(name string) bool {
-	return m.table.failedSince(name, m.now-returnedPeriods*m.ProbeInterval)
+func (r *refutation) lost(name string) bool {
+	return r.table.failedSince(name, r.now-returnedPeriods*r.ProbeInterval)
 }
+
+// notePause records that this process was stopped until now.
+func (r *refutation) notePause(pause time.Duration) {
+	if pause >= r.ProbeTimeout {
+		r.probation.excusedUntil = r.now + r.ProbeInterval
+	}
+}
+
+// noteUnheard records a probe in which this node heard nothing: it still has a
+// problem.
+func (r *refutation) noteUnheard() { r.probation.extend(r.now) }
 
 // startDelay counts a verdict. It starts the delay of the refutation and returns
 // true, unless the verdict is the only recent one.
-func (m *Machine) startDelay() bool {
-	p := &m.probation
-	p.verdicts -= min(p.verdicts, int((m.now-p.last)/forgiveAfter))
+func (r *refutation) startDelay() bool {
+	p := &r.probation
+	p.verdicts -= min(p.verdicts, int((r.now-p.last)/forgiveAfter))
 	p.verdicts++
-	p.last = m.now
+	p.last = r.now
 	if p.verdicts == 1 {
 		return false
 	}
-	p.delay = m.ReturnDelay << min(p.verdicts-2, maxDelayDoublings)
-	p.returnAt = m.now + p.delay
-	m.out.event(Event{Kind: Barred, Count: int((p.delay + time.Second - 1) / time.Second)})
+	p.delay = r.ReturnDelay << min(p.verdicts-2, maxDelayDoublings)
+	p.returnAt = r.now + p.delay
+	r.out.event(Event{Kind: Barred, Count: int((p.delay + time.Second - 1) / time.Second)})
 	return true
 }
 
 // withholdRefutation notes a suspicion or a verdict while no member reaches this
 // node at its announced address.
-func (m *Machine) withholdRefutation(u *wire.Update) {
-	p := &m.probation
+func (r *refutation) withholdRefutation(u *wire.Update) {
+	p := &r.probation
 	if u.State == wire.Failed && !p.declared {
-		p.declared, p.declaredAt = true, m.now
+		p.declared, p.declaredAt = true, r.now
 	}
-	p.incarnation, p.accuser = max(p.incarnation, u.Incarnation), m.table.keepName(m.in.sender)
+	p.incarnation, p.accuser = max(p.incarnation, u.Incarnation), r.table.keepName(r.in.sender)
 	if !p.unreached {
 		p.waiting, p.unreached = true, true
-		m.startCheck("", witnessTries)
+		r.startCheck("", witnessTries)
 	}
 }
 
@@ -120,8 +131,8 @@ func (m *Machine) withholdRefutation(u *wire.Update) {
 // its announced address. If that has changed often, it waits again. A delay that
 // had begun before goes on: where many packets are lost, the address seems to
 // change more often than the longest delay ends.
-func (m *Machine) releaseRefutation() {
-	p := &m.probation
+func (r *refutation) releaseRefutation() {
+	p := &r.probation
 	if !p.unreached {
 		return
 	}
@@ -130,27 +141,27 @@ func (m *Machine) releaseRefutation() {
 	if p.returnAt > 0 {
 		return
 	}
-	if !declared || m.ReturnDelay <= 0 || m.table.peers() <= 1 || !m.startDelay() {
-		m.refuteVerdict()
+	if !declared || r.ReturnDelay <= 0 || r.table.peers() <= 1 || !r.startDelay() {
+		r.refuteVerdict()
 	}
 }
 
 // admitSuspicion confirms a suspicion of this node, because no member reaches it
 // at its announced address. The only other member needs that to declare it
 // failed: it hears this node, and cannot know that its suspicion has arrived.
-func (m *Machine) admitSuspicion() {
-	if p := &m.probation; p.unreached && !p.declared {
-		u := wire.Update{Member: m.Local(), From: m.cfg.Name}
+func (r *refutation) admitSuspicion() {
+	if p := &r.probation; p.unreached && !p.declared {
+		u := wire.Update{Member: r.table.member(wire.Self), From: r.cfg.Name}
 		u.State, u.Incarnation = wire.Suspect, p.incarnation
-		m.gossip.disseminate(u)
+		r.gossip.disseminate(u)
 	}
 }
 
 // isOut reports whether this node was declared failed and does not refute it,
 // because no member reaches it at its announced address. It then describes
 // itself as failed: the others may have forgotten it, and would list it again.
-func (m *Machine) isOut() bool {
-	return m.probation.unreached && m.probation.declared && m.table.self().state == wire.Alive
+func (r *refutation) isOut() bool {
+	return r.probation.unreached && r.probation.declared && r.table.self().state == wire.Alive
 }
 
 // extend starts the delay again, because there is still a problem.
@@ -161,52 +172,48 @@ func (p *probation) extend(now time.Duration) {
 }
 
 // endProbation refutes the verdict at the end of the delay.
-func (m *Machine) endProbation() {
-	p := &m.probation
-	if !p.waiting || p.unreached || m.now < p.returnAt {
+func (r *refutation) endProbation() {
+	p := &r.probation
+	if !p.waiting || p.unreached || r.now < p.returnAt {
 		return
 	}
-	if m.now-m.health.LastHeard() > healthyPeriods*m.ProbeInterval {
-		p.extend(m.now)
+	if r.now-r.health.LastHeard() > healthyPeriods*r.ProbeInterval {
+		p.extend(r.now)
 		return
 	}
-	m.refuteVerdict()
+	r.refuteVerdict()
 }
 
 // refuteVerdict sends the pending refutation. The last accuser gets it
 // directly, because it may be among no live members that this node knows.
-func (m *Machine) refuteVerdict() {
-	p := &m.probation
+func (r *refutation) refuteVerdict() {
+	p := &r.probation
 	p.waiting, p.returnAt = false, 0
-	if m.table.self().state == wire.Left {
+	if r.table.self().state == wire.Left {
 		return
 	}
-	before := m.Local()
+	before := r.table.member(wire.Self)
 	if p.identity != nil {
 		identity := *p.identity
-		identity.Epoch = m.table.epoch()
-		m.table.setSelf(m.table.keepIdentity(identity), before.Incarnation)
+		identity.Epoch = r.table.epoch()
+		r.table.setSelf(r.table.keepIdentity(identity), before.Incarnation)
 		p.identity = nil
 	}
-	m.refuteAbove(p.incarnation, before)
-	if ref, ok := m.table.find(p.accuser); ok && ref != wire.Self {
-		m.out.addUpdate(m.out.newPacketFor(ref, protocol.Gossip), m.claim(wire.Self))
+	r.refuteAbove(p.incarnation, before)
+	if ref, ok := r.table.find(p.accuser); ok && ref != wire.Self {
+		r.out.addUpdate(r.out.newPacketFor(ref, protocol.Gossip), r.claim())
 	}
 }
 
-// OnProbation reports whether this node is declared failed and waits before it
-// refutes that.
-func (m *Machine) OnProbation() bool { return m.probation.waiting }
-
 // clearProbation ends the probation and forgets all verdicts. It does not make
 // this node reachable.
-func (m *Machine) clearProbation() {
-	if m.probation.unreached {
-		m.probation.verdicts, m.probation.returnAt = 0, 0
+func (r *refutation) clearProbation() {
+	if r.probation.unreached {
+		r.probation.verdicts, r.probation.returnAt = 0, 0
 		return
 	}
-	if m.probation.waiting {
-		m.refuteVerdict()
+	if r.probation.waiting {
+		r.refuteVerdict()
 	}
-	m.probation = probation{}
+	r.probation = probation{}
 }

@@ -257,7 +257,7 @@ func (m *Machine) degradeHealth(missedNacks int, heard bool) {
 	m.stats.NacksMissed += uint64(missedNacks)
 	if !heard {
 		m.health.NoteSlow()
-		m.probation.extend(m.now)
+		m.refutation.noteUnheard()
 	}
 }
 
@@ -348,7 +348,7 @@ func (m *Machine) reportProbe(p *probe, took time.Duration) {
 }
 
 func (m *Machine) receiveNack(from Path, msg *wire.Message) {
-	if m.receiveCheckNack(msg) {
+	if m.refutation.receiveCheckNack(msg) {
 		return
 	}
 	p := m.pendingProbe(msg.Seq)

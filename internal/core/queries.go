@@ -13,3 +13,11 @@ func (m *Machine) Agrees() bool {
 	have, want, _ := m.Agreement()
 	return have >= want
 }
+
+// Unreached reports whether members hear this node, but do not reach it at the
+// address that it announces.
+func (m *Machine) Unreached() bool { return m.refutation.reach.unreached }
+
+// OnProbation reports whether this node is declared failed and waits before it
+// refutes that.
+func (m *Machine) OnProbation() bool { return m.refutation.probation.waiting }

@@ -92,34 +92,24 @@ func (c *addressCheck) awaitsStream() bool { return c.streamed && c.nacks > 0 }
 
 // isProven reports whether a message has arrived at the announced address
 // lately.
-func (m *Machine) isProven() bool {
-	return m.reach.proven && m.now-m.reach.provenAt <= provenPeriods*m.ProbeInterval
+func (r *refutation) isProven() bool {
+	return r.reach.proven && r.now-r.reach.provenAt <= provenPeriods*r.ProbeInterval
 }
 
-// Unreached reports whether members hear this node, but do not reach it at the
-// address that it announces.
-func (m *Machine) Unreached() bool { return m.reach.unreached }
-
-// RequestPing requests one ping to the announced address from the node at an
-// address, unless it is known to be reached. Before a join, this costs no time:
-// the ping arrives before the member list.
-func (m *Machine) RequestPing(now time.Duration, to string) {
-	m.begin(now)
-	if !m.isProven() {
-		m.requestPing(m.out.newPacket(to, protocol.PingReq), m.nextSeq())
+// requestOnePing is Machine.RequestPing.
+func (r *refutation) requestOnePing(to string) {
+	if !r.isProven() {
+		r.requestPing(r.out.newPacket(to, protocol.PingReq), r.nextSeq())
 	}
 }
 
-// CheckAddress starts a check of the announced address through the node at an
-// address. It returns false if the address is known to be reached. Otherwise an
-// event AddressChecked follows.
-func (m *Machine) CheckAddress(now time.Duration, to string) bool {
-	m.begin(now)
-	if m.isProven() || m.table.self().state == wire.Left {
+// checkAddress is Machine.CheckAddress.
+func (r *refutation) checkAddress(to string) bool {
+	if r.isProven() || r.table.self().state == wire.Left {
 		return false
 	}
-	if m.reach.check.seq == 0 {
-		m.startCheck(to, checkTries)
+	if r.reach.check.seq == 0 {
+		r.startCheck(to, checkTries)
 	}
 	return true
 }
@@ -127,148 +117,154 @@ func (m *Machine) CheckAddress(now time.Duration, to string) bool {
 // checkAfter checks the announced address through the sender of a message, if
 // that says that this node is suspect or has failed, or is the first one to join
 // it.
-func (m *Machine) checkAfter(from Path, msg *wire.Message) {
-	r := &m.reach
-	joined := m.in.newcomer && msg.Kind == protocol.Sync && !r.proven
-	if !m.in.accused && !joined || r.check.seq != 0 || r.unreached || m.isProven() {
+func (r *refutation) checkAfter(from Path, msg *wire.Message) {
+	joined := r.in.newcomer && msg.Kind == protocol.Sync && !r.reach.proven
+	if !r.told.accused && !joined || r.reach.check.seq != 0 || r.reach.unreached || r.isProven() {
 		return
 	}
 	to := from.Addr
-	if ref, ok := m.table.find(msg.Sender.Name); ok && from.Stream { // no packet reaches the other end of a stream
-		to = m.table.addr(ref)
+	if ref, ok := r.table.find(msg.Sender.Name); ok && from.Stream { // no packet reaches the other end of a stream
+		to = r.table.addr(ref)
 	}
-	m.startCheck(to, checkTries)
+	r.startCheck(to, checkTries)
 }
 
-func (m *Machine) startCheck(to string, tries int) {
-	m.reach.check = addressCheck{seq: m.nextSeq(), to: to, most: tries, nextAt: m.now}
-	m.advanceCheck()
+func (r *refutation) startCheck(to string, tries int) {
+	r.reach.check = addressCheck{seq: r.nextSeq(), to: to, most: tries, nextAt: r.now}
+	r.advanceCheck()
 }
 
 // advanceCheck sends the next request of a check, or ends it.
-func (m *Machine) advanceCheck() {
-	if m.now < m.reach.deadline() {
+func (r *refutation) advanceCheck() {
+	if r.now < r.reach.deadline() {
 		return
 	}
-	c := &m.reach.check
+	c := &r.reach.check
 	switch {
 	case c.seq == 0: // still unreached
-		m.startCheck("", 1)
+		r.startCheck("", 1)
 		return
 	case c.sent == c.most:
-		if !m.checkOverStream() {
-			m.endCheck()
+		if !r.checkOverStream() {
+			r.endCheck()
 		}
 		return
 	}
 	to := c.to
-	if witness, ok := m.table.find(m.reach.witness); ok && m.table.peer(witness) && c.sent == 0 {
-		to = m.table.addr(witness)
+	if witness, ok := r.table.find(r.reach.witness); ok && r.table.peer(witness) && c.sent == 0 {
+		to = r.table.addr(witness)
 	}
 	if to == "" {
-		for _, ref := range m.pick(1, wire.ForRelay, wire.Self) {
-			to = m.table.addr(ref)
+		for _, ref := range r.detector.pick(1, wire.ForRelay, wire.Self) {
+			to = r.table.addr(ref)
 		}
 	}
 	if to != "" {
 		c.last = to
-		m.requestPing(m.out.newPacket(to, protocol.PingReq), c.seq)
+		r.requestPing(r.out.newPacket(to, protocol.PingReq), c.seq)
 	}
 	c.sent++
-	c.nextAt = m.now + m.ProbeTimeout/minTimeoutShare
+	c.nextAt = r.now + r.ProbeTimeout/minTimeoutShare
 	if c.sent == c.most {
-		c.nextAt = m.now + m.ProbeTimeout
+		c.nextAt = r.now + r.ProbeTimeout
 	}
 }
 
 // checkOverStream repeats an unanswered check over a stream, and reports whether it
 // did.
-func (m *Machine) checkOverStream() bool {
-	c := &m.reach.check
-	separate := m.cfg.Streams && !m.cfg.OneWay && !m.Guest
-	if !separate || c.streamed || c.nacks > 0 || c.last == "" || m.now < m.reach.packetsUntil {
+func (r *refutation) checkOverStream() bool {
+	c := &r.reach.check
+	separate := r.cfg.Streams && !r.cfg.OneWay && !r.Guest
+	if !separate || c.streamed || c.nacks > 0 || c.last == "" || r.now < r.reach.packetsUntil {
 		return false
 	}
-	if m.reach.proven && m.now-m.reach.provenAt < unprovenPeriods*m.ProbeInterval {
+	if r.reach.proven && r.now-r.reach.provenAt < unprovenPeriods*r.ProbeInterval {
 		return false
 	}
-	c.streamed, c.nextAt = true, m.now+streamTimeouts*m.ProbeTimeout
-	m.requestPing(m.out.newStream(c.last, protocol.PingReq), c.seq)
+	c.streamed, c.nextAt = true, r.now+streamTimeouts*r.ProbeTimeout
+	r.requestPing(r.out.newStream(c.last, protocol.PingReq), c.seq)
 	return true
 }
 
 // requestPing makes a new message a request for a ping to the announced address.
-func (m *Machine) requestPing(msg *wire.Message, seq uint32) {
-	msg.Seq, msg.Target = seq, m.cfg.Name
-	if !m.out.addUpdate(msg, wire.Update{Member: m.Local()}) {
-		m.out.retract()
+func (r *refutation) requestPing(msg *wire.Message, seq uint32) {
+	msg.Seq, msg.Target = seq, r.cfg.Name
+	if !r.out.addUpdate(msg, wire.Update{Member: r.table.member(wire.Self)}) {
+		r.out.retract()
 	}
 }
 
 // endCheck ends a check without a message at the announced address. Without a
 // nack, the requests or the nacks were lost, which says nothing.
-func (m *Machine) endCheck() {
-	r := &m.reach
-	c := r.check
-	r.check = addressCheck{nextAt: noDeadline}
-	r.unreached = r.unreached || c.nacks > 0
-	m.out.event(Event{Kind: AddressChecked, By: c.by, Text: c.source})
-	if !r.unreached {
+func (r *refutation) endCheck() {
+	c := r.reach.check
+	r.reach.check = addressCheck{nextAt: noDeadline}
+	r.reach.unreached = r.reach.unreached || c.nacks > 0
+	r.out.event(Event{Kind: AddressChecked, By: c.by, Text: c.source})
+	if !r.reach.unreached {
 		return
 	}
-	if m.ReconnectInterval > 0 {
-		r.check.nextAt = m.now + m.reconnectInterval()
+	if r.ReconnectInterval > 0 {
+		r.reach.check.nextAt = r.now + r.reconnectInterval()
 	}
-	m.admitSuspicion()
+	r.admitSuspicion()
 }
 
 // stopCheck ends a check without a result, and forgets what is known about the
 // announced address.
-func (m *Machine) stopCheck() {
-	if m.reach.check.seq != 0 {
-		m.out.event(Event{Kind: AddressChecked})
+func (r *refutation) stopCheck() {
+	if r.reach.check.seq != 0 {
+		r.out.event(Event{Kind: AddressChecked})
 	}
-	m.reach = reach{}
+	r.reach = reach{}
 }
 
 // receiveCheckNack processes the message that this node did not respond to a
 // ping at its announced address. It returns false if that belongs to no check.
-func (m *Machine) receiveCheckNack(msg *wire.Message) bool {
-	c := &m.reach.check
-	if c.seq == 0 || msg.Seq != c.seq || msg.Target != m.cfg.Name {
+func (r *refutation) receiveCheckNack(msg *wire.Message) bool {
+	c := &r.reach.check
+	if c.seq == 0 || msg.Seq != c.seq || msg.Target != r.cfg.Name {
 		return false
 	}
 	c.nacks++
-	c.by, c.source = m.table.keepName(msg.Sender.Name), string(msg.Payload[:min(len(msg.Payload), protocol.MaxAddrBytes)])
+	c.by, c.source = r.table.keepName(msg.Sender.Name), string(msg.Payload[:min(len(msg.Payload), protocol.MaxAddrBytes)])
 	switch {
 	case c.streamed && c.nacks == 1:
-		c.nextAt = m.now + streamTimeouts*m.ProbeTimeout
+		c.nextAt = r.now + streamTimeouts*r.ProbeTimeout
 	case !c.streamed && c.nacks >= c.most:
-		m.endCheck()
+		r.endCheck()
 	}
 	return true
 }
 
-// noteAddressed notes a message that the sender sent to the announced address,
-// and not in response to one of this node.
-func (m *Machine) noteAddressed(msg *wire.Message) {
+// isAddressed reports whether a message was sent to the announced address, and
+// not in response to one of this node.
+func isAddressed(msg *wire.Message) bool {
 	switch msg.Kind {
 	case protocol.Ping:
+		return true
 	case protocol.PingReq, protocol.Gossip:
-		if *protocol.Receiver(msg) == 0 {
-			return
-		}
-	default:
+		return *protocol.Receiver(msg) != 0
+	}
+	return false
+}
+
+// noteMessage records a message from another node. One to the announced address
+// proves that it is reached.
+func (r *refutation) noteMessage(from Path, msg *wire.Message) {
+	if !from.Stream {
+		r.reach.packetsUntil = r.now + packetPeriods*r.ProbeInterval
+	}
+	if !isAddressed(msg) {
 		return
 	}
-	r := &m.reach
-	r.proven, r.provenAt = true, m.now
-	if r.witness != msg.Sender.Name {
-		r.witness = m.table.keepName(msg.Sender.Name)
+	r.reach.proven, r.reach.provenAt = true, r.now
+	if r.reach.witness != msg.Sender.Name {
+		r.reach.witness = r.table.keepName(msg.Sender.Name)
 	}
-	if r.check.seq != 0 || r.unreached {
-		r.unreached, r.check = false, addressCheck{}
-		m.out.event(Event{Kind: AddressChecked})
-		m.releaseRefutation()
+	if r.reach.check.seq != 0 || r.reach.unreached {
+		r.reach.unreached, r.reach.check = false, addressCheck{}
+		r.out.event(Event{Kind: AddressChecked})
+		r.releaseRefutation()
 	}
 }

@@ -1,6 +1,8 @@
 package core
 
 import (
+	"strings"
+
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/wire"
 )
@@ -67,6 +69,29 @@ func (m *Machine) accept(from Path, msg *wire.Message) bool {
 	return true
 }
 
+// receiveFromNamesake processes a message from another process with the local
+// name. If that process joins through this node, or this node through it, it
+// gets a response or the join fails, so that neither waits for the timeout.
+func (m *Machine) receiveFromNamesake(from Path, msg *wire.Message) {
+	switch msg.Kind {
+	case protocol.Sync:
+		m.out.newResponse(from, protocol.SyncReply).Seq = msg.Seq
+	case protocol.SyncReply:
+		m.antiEntropy.failJoin(from, msg.Seq, m.cfg.Name)
+	}
+	addr := from.Addr
+	if from.Stream { // addr is only valid for the response
+		addr = ""
+		for i := range msg.Updates {
+			u := &msg.Updates[i]
+			if u.Name == m.cfg.Name && u.Epoch == msg.Sender.Epoch && protocol.CheckUpdate(u) == nil {
+				addr = strings.Clone(u.Addr)
+			}
+		}
+	}
+	m.refutation.reportConflict(addr, msg.Sender.Epoch)
+}
+
 // findSender notes the member that sent the message. A sender that was no live
 // member before is a newcomer: it is joining and has no other member to ask.
 func (m *Machine) findSender(s *wire.Sender) {
@@ -96,7 +121,7 @@ func (m *Machine) receivePing(from Path, msg *wire.Message) {
 	if view := m.digest(); view != *protocol.ViewDigest(msg) {
 		*protocol.ViewDigest(ack) = view
 	}
-	if m.table.self().state == wire.Left && !m.in.wrongAboutUs {
+	if m.table.self().state == wire.Left && !m.refutation.told.wrong {
 		m.out.addUpdate(ack, m.claim(wire.Self)) // otherwise a member that leaves at the same time would rely on this node
 	}
 	m.addCorrections(ack, &msg.Sender)
@@ -128,7 +153,7 @@ func (m *Machine) correctSender(from Path, msg *wire.Message) {
 	if m.Guest && msg.Kind == protocol.Gossip {
 		accused = false // each update of a packet is a message, and would get a response
 	}
-	if m.in.wrongAboutUs || accused && !m.in.aboutUs {
+	if m.refutation.told.wrong || accused && !m.refutation.told.anything {
 		answer := m.out.newResponse(from, protocol.Gossip)
 		if m.addCorrections(answer, &msg.Sender); len(answer.Updates) == 0 {
 			m.out.retract()
@@ -142,7 +167,7 @@ func (m *Machine) correctSender(from Path, msg *wire.Message) {
 // Otherwise a member that returns after a long pause would remain failed at all
 // nodes that no longer gossip its failure (H2).
 func (m *Machine) addCorrections(answer *wire.Message, to *wire.Sender) {
-	if m.in.wrongAboutUs {
+	if m.refutation.told.wrong {
 		m.out.addUpdate(answer, m.claim(wire.Self))
 	}
 	if ref, accused := m.accusationOf(to); accused {

@@ -1,8 +1,6 @@
 package core
 
 import (
-	"time"
-
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/wire"
 )
@@ -13,12 +11,6 @@ import (
 // member from time to time. The ping contains the update that declares the
 // member failed. A live member refutes it in the ack and says what it knows
 // about this node, and then the two compare their lists as usual.
-
-// reconnectInterval returns ReconnectInterval ±25 %, so that nodes that lost
-// each other at the same time do not retry at the same time.
-func (m *Machine) reconnectInterval() time.Duration {
-	return m.ReconnectInterval - m.ReconnectInterval/4 + m.jitter(m.ReconnectInterval/2)
-}
 
 // scheduleReconnect schedules the next attempt if there is none.
 func (m *Machine) scheduleReconnect() {

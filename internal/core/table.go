@@ -96,6 +96,19 @@ func (t *table) member(ref wire.Ref) wire.Member {
 	}
 }
 
+// claim returns a row as an update, without an accuser.
+func (t *table) claim(ref wire.Ref, now time.Duration) wire.Update {
+	u := wire.Update{Member: t.member(ref)}
+	if u.State == wire.Failed || u.State == wire.Left {
+		u.Age = age(now - t.changed[ref])
+	}
+	return u
+}
+
+// age returns a time in seconds, rounded up. Otherwise a tombstone would become
+// younger each time that it is sent.
+func age(d time.Duration) uint32 { return uint32((max(d, 0) + time.Second - 1) / time.Second) }
+
 // view returns a member as the users of this node see it.
 func (t *table) view(ref wire.Ref) wire.Member {
 	member := t.member(ref)

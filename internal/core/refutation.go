@@ -1,0 +1,238 @@
+package core
+
+import (
+	"strings"
+	"time"
+
+	"github.com/swim-go/swim/internal/health"
+	"github.com/swim-go/swim/internal/protocol"
+	"github.com/swim-go/swim/wire"
+)
+
+// refutation answers the question: may this node say that it lives? It owns the
+// local member's identity and incarnation. Usually it refutes an accusation at
+// once. It waits if this node is declared failed again and again (probation.go),
+// or is not reached at the address that it announces (reach.go).
+type refutation struct {
+	*env
+	table    *table
+	out      *outbox
+	gossip   *gossip
+	health   *health.Local
+	detector picker
+
+	told      told
+	verdict   verdict
+	conflict  conflict
+	probation probation
+	reach     reach
+}
+
+// told is what the message in hand has said about this node.
+type told struct {
+	anything bool
+	wrong    bool // the response corrects it
+	accused  bool // this node is suspect or has failed
+}
+
+// begin starts another input.
+func (r *refutation) begin() { r.told = told{} }
+
+func (r *refutation) tick() {
+	r.endProbation()
+	r.advanceCheck()
+}
+
+func (r *refutation) deadline() time.Duration { return min(r.probation.deadline(), r.reach.deadline()) }
+
+// claim returns the update with which this node describes itself.
+func (r *refutation) claim() wire.Update {
+	u := r.table.claim(wire.Self, r.now)
+	if r.isOut() {
+		u.State, u.Incarnation, u.Age = wire.Failed, r.probation.incarnation, age(r.now-r.probation.declaredAt)
+	}
+	return u
+}
+
+// applyClaim applies an update about the local member. Only the member
+// itself increases its incarnation, and only to respond (SWIM 4.2).
+func (r *refutation) applyClaim(u *wire.Update) {
+	r.told.anything = true
+	self := r.table.member(wire.Self)
+	r.noteVerdict(u)
+	if self.State == wire.Left || !wire.Supersedes(&u.Member, &self) {
+		r.stats.ClaimsStale++
+		// The sender has missed the refutation, and gossip may no
+		// longer carry it.
+		if u.State != wire.Alive && wire.Supersedes(&self, &u.Member) {
+			r.told.wrong = true
+		}
+		return
+	}
+	r.told.accused = u.State == wire.Suspect || u.State == wire.Failed
+	elsewhere := protocol.Live(u.State) && u.Addr != self.Addr
+	switch {
+	case elsewhere && (u.Epoch > self.Epoch || u.State == wire.Alive):
+		// Another process has the local name at another address.
+		// Refuting its updates would increase both incarnations without
+		// end.
+		r.reportConflict(strings.Clone(u.Addr), u.Epoch)
+	case u.Epoch > self.Epoch:
+		// No live process has that epoch. It is one of this member from
+		// before the clock was set back, or it is forged.
+		r.startEpoch(u.Epoch + 1)
+		r.refute(self)
+	case r.reach.unreached:
+		r.withholdRefutation(u)
+	case r.told.accused && r.reach.check.awaitsStream():
+		// A refutation now would let a member with a wrong address fail twice.
+		// Each response repeats the accusation.
+	case r.delaysRefutation(u):
+	default:
+		r.refuteAbove(u.Incarnation, self)
+	}
+}
+
+// verdict is the last one about this node that its user was told of.
+type verdict struct {
+	epoch       uint64
+	incarnation uint32
+}
+
+// noteVerdict reports that others declared this node failed, once for each
+// incarnation. The verdict is news also if it comes after a refutation: often
+// the node hears of the suspicion first, and refutes that.
+func (r *refutation) noteVerdict(u *wire.Update) {
+	told := &r.verdict
+	if u.State != wire.Failed || r.table.self().state == wire.Left || u.Epoch != r.table.epoch() ||
+		u.Epoch == told.epoch && u.Incarnation <= told.incarnation {
+		return
+	}
+	*told = verdict{u.Epoch, u.Incarnation}
+	r.out.event(Event{Kind: DeclaredFailed, By: r.table.keepName(u.From)})
+}
+
+// refuteAbove refutes an update with the local epoch and the given incarnation.
+func (r *refutation) refuteAbove(incarnation uint32, before wire.Member) {
+	if incarnation = max(incarnation, before.Incarnation); incarnation >= maxIncarnation {
+		r.startEpoch(before.Epoch + 1)
+	} else {
+		r.table.setSelf(r.table.self().identity, incarnation+1)
+	}
+	r.refute(before)
+}
+
+// refute announces the new incarnation of the local member. A suspicion is a
+// sign that this node is slow (Lifeguard IV-A).
+func (r *refutation) refute(before wire.Member) {
+	r.told.wrong = true
+	r.stats.Refutations++
+	r.health.NoteSlow()
+	r.out.event(Event{Kind: LocalChanged, Before: before, After: r.table.member(wire.Self), Reason: protocol.Refuted})
+	u := r.claim()
+	u.From = r.reach.witness
+	r.gossip.disseminate(u)
+}
+
+// startEpoch starts another epoch without a restart, because an update about
+// this process cannot be refuted in the current one.
+func (r *refutation) startEpoch(epoch uint64) {
+	identity := *r.table.self().identity
+	identity.Epoch = epoch
+	r.table.setSelf(r.table.keepIdentity(identity), 0)
+}
+
+// renew is Machine.Renew.
+func (r *refutation) renew() {
+	if before := r.table.member(wire.Self); before.State != wire.Left {
+		r.startEpoch(before.Epoch + 1)
+		r.refute(before)
+	}
+}
+
+// conflict describes the other processes with the local name.
+type conflict struct {
+	epoch  uint64        // of the last reported process
+	nextAt time.Duration // the earliest time for another report
+}
+
+// reportConflict reports another process with the local name, once for each
+// epoch. It also sends an update to that process, so that its user gets the
+// report too.
+func (r *refutation) reportConflict(addr string, epoch uint64) {
+	r.stats.Conflicts++
+	if r.conflict.epoch == epoch {
+		return // otherwise the two processes would respond to each other without end
+	}
+	if r.now < r.conflict.nextAt {
+		return // limits the packets that forged updates with ever new epochs can cause
+	}
+	r.conflict.nextAt = r.now + r.ProbeInterval
+	r.conflict.epoch = epoch
+	r.out.event(Event{
+		Kind: Conflicted, Before: r.table.member(wire.Self),
+		After: wire.Member{Name: r.cfg.Name, Addr: addr, Epoch: epoch, State: wire.Alive},
+	})
+	if addr != "" {
+		r.out.addUpdate(r.out.newPacket(addr, protocol.Gossip), r.claim())
+	}
+}
+
+// changeIdentity changes the local identity and increases the incarnation.
+// During a probation, the change is announced at its end.
+func (r *refutation) changeIdentity(alter func(*Identity)) {
+	before := r.table.member(wire.Self)
+	if before.State == wire.Left {
+		return
+	}
+	identity := *r.table.self().identity
+	if r.probation.identity != nil {
+		identity = *r.probation.identity
+	}
+	alter(&identity)
+	if r.probation.waiting {
+		r.probation.identity = r.table.keepIdentity(identity)
+		return
+	}
+	r.nextIncarnation(r.table.keepIdentity(identity))
+	r.announce(before)
+}
+
+// nextIncarnation gives the local member an identity and the next incarnation.
+func (r *refutation) nextIncarnation(identity *Identity) {
+	r.table.setSelf(identity, r.table.self().incarnation+1)
+	if r.table.self().incarnation >= maxIncarnation {
+		r.startEpoch(identity.Epoch + 1)
+	}
+}
+
+// setAddr is Machine.SetAddr.
+func (r *refutation) setAddr(addr string) {
+	if r.table.self().identity.Addr == addr {
+		return
+	}
+	r.changeIdentity(func(identity *Identity) { identity.Addr = addr })
+	r.stopCheck()
+	if r.probation.unreached {
+		r.probation.unreached, r.probation.declared = false, false
+		r.refuteVerdict()
+	}
+	if r.table.peers() > 0 && r.table.self().state == wire.Alive {
+		r.startCheck("", checkTries)
+	}
+}
+
+// leave announces the departure of the local member.
+func (r *refutation) leave() {
+	before := r.table.member(wire.Self)
+	r.nextIncarnation(r.table.self().identity)
+	r.table.leave(r.now)
+	r.stopCheck()
+	r.announce(before)
+}
+
+// announce reports a change that the local member has made, and gossips it.
+func (r *refutation) announce(before wire.Member) {
+	r.out.event(Event{Kind: LocalChanged, Before: before, After: r.table.member(wire.Self), Reason: protocol.Announced})
+	r.gossip.disseminate(r.claim())
+}

@@ -1,6 +1,10 @@
 package core
 
-import "time"
+import (
+	"time"
+
+	"github.com/swim-go/swim/wire"
+)
 
 // The commands of the node and of its user. Each is an input, and goes to the part
 // that owns its state.
@@ -126,4 +130,21 @@ func (m *Machine) RequestPing(now time.Duration, to string) {
 func (m *Machine) CheckAddress(now time.Duration, to string) bool {
 	m.begin(now)
 	return m.refutation.checkAddress(to)
+}
+
+// Leave announces the departure of the local member. From now on the Machine
+// probes no members and suspects none, but it responds and gossips until the
+// process ends.
+func (m *Machine) Leave(now time.Duration) {
+	m.begin(now)
+	if m.table.self().state == wire.Left {
+		return
+	}
+	m.probe.active, m.outage = false, outage{}
+	m.suspicions.clear()
+	m.antiEntropy.stop()
+	m.next.probe, m.next.reconnect = noDeadline, noDeadline
+	m.refutation.leave()
+	m.gossip.hurry()
+	m.departure.start()
 }

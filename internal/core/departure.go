@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/swim-go/swim/internal/health"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/wire"
 )
@@ -15,11 +16,24 @@ import (
 // So the end does not depend on them: if all members of a cluster are stopped at
 // once, each would otherwise wait for others that have exited.
 type departure struct {
+	*env
+	table    *table
+	out      *outbox
+	gossip   *gossip
+	health   *health.Local
+	detector departureDetector
+
 	active  bool
 	want    int
 	rounds  int // number of times that notices were sent
 	notices []notice
 	retryAt time.Duration
+}
+
+// departureDetector is the part of the failure detector that departure uses.
+type departureDetector interface {
+	picker
+	present() int
 }
 
 // notice is a ping that carries the departure to one member.
@@ -45,12 +59,12 @@ func (d *departure) deadline() time.Duration {
 // or one from each member that takes part. Silent members do not count as soon
 // as another one has confirmed the departure. They may have crashed, and the
 // member that detects it does not inform a node that has left.
-func (m *Machine) missingAcks() int {
-	d, peers := &m.departure, m.present()
+func (d *departure) missingAcks() int {
+	peers := d.detector.present()
 	confirmed, silent := 0, 0
 	for i := range d.notices {
 		n := &d.notices[i]
-		if ref, ok := m.table.find(n.name); !ok || !m.table.peer(ref) {
+		if ref, ok := d.table.find(n.name); !ok || !d.table.peer(ref) {
 			continue // it has gone since then
 		}
 		switch {
@@ -66,15 +80,6 @@ func (m *Machine) missingAcks() int {
 		peers = max(peers-silent, 1)
 	}
 	return min(d.want, peers) - confirmed
-}
-
-// present returns the number of members that need to know of the departure. After a
-// time alone, those that have not responded yet are most likely gone.
-func (m *Machine) present() int {
-	if m.solitude.alone {
-		return m.table.peers()
-	}
-	return m.table.peers() - m.table.privatelyFailed
 }
 
 // noticeTries is the number of notices to a member without a response.
@@ -100,39 +105,26 @@ const (
 // by many seconds.
 const noticeInterval = time.Second
 
+// start sends the first notices.
+func (d *departure) start() {
+	d.active, d.want, d.retryAt = true, max(minNotices, ceilLog2(uint64(d.table.live)+1)), d.now
+	d.tick()
+}
+
 // refusalShare is ProbeTimeout divided by the time for which a round waits for
 // further results after a port has refused a notice.
 const refusalShare = 4
 
-// Leave announces the departure of the local member. From now on the Machine
-// probes no members and suspects none, but it responds and gossips until the
-// process ends.
-func (m *Machine) Leave(now time.Duration) {
-	m.begin(now)
-	if m.table.self().state == wire.Left {
-		return
-	}
-	m.probe.active, m.outage = false, outage{}
-	m.suspicions.clear()
-	m.antiEntropy.stop()
-	m.next.probe, m.next.reconnect = noDeadline, noDeadline
-	m.refutation.leave()
-	m.gossip.hurry()
-	m.departure = departure{active: true, want: max(minNotices, ceilLog2(uint64(m.table.live)+1)), retryAt: m.now}
-	m.advanceDeparture()
-}
-
-// advanceDeparture sends notices until enough members have responded. Each time
+// tick sends notices until enough members have responded. Each time
 // there are more, to other members if there are any: most may have crashed.
-func (m *Machine) advanceDeparture() {
-	d := &m.departure
-	if !d.active || m.now < d.retryAt {
+func (d *departure) tick() {
+	if !d.active || d.now < d.retryAt {
 		return
 	}
-	d.retryAt = m.now + min(m.ProbeTimeout, noticeInterval)
-	missing := m.missingAcks()
+	d.retryAt = d.now + min(d.ProbeTimeout, noticeInterval)
+	missing := d.missingAcks()
 	if missing <= 0 {
-		m.endDeparture()
+		d.end()
 		return
 	}
 	batch := min(missing, maxNotices)
@@ -145,16 +137,16 @@ func (m *Machine) advanceDeparture() {
 			done++
 		}
 	}
-	wanted, skipped := batch+done, m.present() < m.table.peers()
+	wanted, skipped := batch+done, d.detector.present() < d.table.peers()
 	if skipped { // the few others are among many that are probably gone
-		wanted = m.table.peers()
+		wanted = d.table.peers()
 	}
-	for _, ref := range m.pick(wanted, wire.ForGossip, wire.Self) {
-		if skipped && m.table.unsettled(ref) {
+	for _, ref := range d.detector.pick(wanted, wire.ForGossip, wire.Self) {
+		if skipped && d.table.unsettled(ref) {
 			continue
 		}
-		if n := m.notice(ref); n != nil && !n.done() && batch > 0 {
-			m.sendNotice(ref, n)
+		if n := d.notice(ref); n != nil && !n.done() && batch > 0 {
+			d.sendNotice(ref, n)
 			batch--
 		}
 	}
@@ -162,8 +154,8 @@ func (m *Machine) advanceDeparture() {
 }
 
 // notice returns the notice to a member, or nil if there are too many.
-func (m *Machine) notice(ref wire.Ref) *notice {
-	d, name := &m.departure, m.table.name(ref)
+func (d *departure) notice(ref wire.Ref) *notice {
+	name := d.table.name(ref)
 	i := slices.IndexFunc(d.notices, func(n notice) bool { return n.name == name })
 	if i >= 0 {
 		return &d.notices[i]
@@ -174,39 +166,38 @@ func (m *Machine) notice(ref wire.Ref) *notice {
 			return nil
 		}
 	}
-	d.notices = append(d.notices, notice{name: name, seq: m.nextSeq()})
+	d.notices = append(d.notices, notice{name: name, seq: d.nextSeq()})
 	return &d.notices[len(d.notices)-1]
 }
 
 // sendNotice sends a notice in a packet and, unless it is among the first ones,
 // once over a stream: the network may drop packets, and a port that refuses
 // connections shows that the process has ended.
-func (m *Machine) sendNotice(ref wire.Ref, n *notice) {
+func (d *departure) sendNotice(ref wire.Ref, n *notice) {
 	n.tries++
-	msg := m.out.newPacket(m.table.addr(ref), protocol.Ping)
+	msg := d.out.newPacket(d.table.addr(ref), protocol.Ping)
 	msg.Seq, msg.Target = n.seq, n.name
-	if !m.out.addUpdate(msg, m.claim(wire.Self)) {
-		m.out.retract() // an ack would prove nothing
+	if !d.out.addUpdate(msg, d.table.claim(wire.Self, d.now)) {
+		d.out.retract() // an ack would prove nothing
 	} else {
-		m.gossip.piggyback(msg) // updates from others, some of which may leave at the same time
+		d.gossip.piggyback(msg) // updates from others, some of which may leave at the same time
 	}
-	if !m.cfg.Streams || n.dialed || m.departure.rounds == 0 && !m.health.PacketsBlocked() {
+	if !d.cfg.Streams || n.dialed || d.rounds == 0 && !d.health.PacketsBlocked() {
 		return
 	}
 	n.dialed = true
-	msg = m.out.newStream(m.table.addr(ref), protocol.Ping)
+	msg = d.out.newStream(d.table.addr(ref), protocol.Ping)
 	msg.Seq, msg.Target = n.seq, n.name
-	msg.Updates = append(msg.Updates, m.claim(wire.Self))
+	msg.Updates = append(msg.Updates, d.table.claim(wire.Self, d.now))
 }
 
-// Confirmed returns the number of members that have acked the departure, and
-// the number of those that needed to know of it.
-func (m *Machine) Confirmed() (confirmed, members int) {
-	members = m.present()
-	for i := range m.departure.notices {
-		n := &m.departure.notices[i]
-		ref, ok := m.table.find(n.name)
-		present := ok && m.table.peer(ref)
+// confirmed is Machine.Confirmed.
+func (d *departure) confirmed() (confirmed, members int) {
+	members = d.detector.present()
+	for i := range d.notices {
+		n := &d.notices[i]
+		ref, ok := d.table.find(n.name)
+		present := ok && d.table.peer(ref)
 		switch {
 		case n.confirmed && !present:
 			confirmed, members = confirmed+1, members+1
@@ -219,46 +210,45 @@ func (m *Machine) Confirmed() (confirmed, members int) {
 	return confirmed, members
 }
 
-func (m *Machine) ackDeparture(msg *wire.Message) bool {
-	d := &m.departure
+// receiveAck reports whether an ack is the response to a notice.
+func (d *departure) receiveAck(msg *wire.Message) bool {
 	i := slices.IndexFunc(d.notices, func(n notice) bool { return n.seq == msg.Seq && n.name == msg.Sender.Name })
 	if i < 0 {
 		return false
 	}
 	// A member that leaves too may exit before it passes the departure on.
-	if ref, ok := m.table.find(msg.Sender.Name); !d.notices[i].confirmed && (!ok || !m.table.peer(ref)) {
+	if ref, ok := d.table.find(msg.Sender.Name); !d.notices[i].confirmed && (!ok || !d.table.peer(ref)) {
 		d.notices = slices.Delete(d.notices, i, i+1)
-		d.retryAt = m.now
+		d.retryAt = d.now
 		return true
 	}
 	d.notices[i].confirmed = true
-	if d.active && m.missingAcks() <= 0 {
-		m.endDeparture()
+	if d.active && d.missingAcks() <= 0 {
+		d.end()
 	}
 	return true
 }
 
 // failNotice notes that a notice over a stream has failed. refused reports that
 // no process listens there.
-func (m *Machine) failNotice(seq uint32, refused bool) {
-	d := &m.departure
+func (d *departure) failNotice(seq uint32, refused bool) {
 	i := slices.IndexFunc(d.notices, func(n notice) bool { return n.seq == seq })
 	if i < 0 || !d.notices[i].dialed || d.notices[i].done() {
 		return
 	}
-	if ref, ok := m.table.find(d.notices[i].name); ok && m.table.rows[ref].flags.has(streamsBlocked) {
+	if ref, ok := d.table.find(d.notices[i].name); ok && d.table.rows[ref].flags.has(streamsBlocked) {
 		refused = false // that host always refuses them
 	}
 	// A process that has closed the stream may be about to exit. The next
 	// stream will show that.
 	d.notices[i].dialed, d.notices[i].refused = refused, refused
 	if refused { // go on when the other results of this round are there, too
-		d.retryAt = min(d.retryAt, m.now+m.ProbeTimeout/refusalShare)
+		d.retryAt = min(d.retryAt, d.now+d.ProbeTimeout/refusalShare)
 	}
 }
 
-func (m *Machine) endDeparture() {
-	m.departure.active = false
-	confirmed, _ := m.Confirmed()
-	m.out.event(Event{Kind: Departed, Count: confirmed})
+func (d *departure) end() {
+	d.active = false
+	confirmed, _ := d.confirmed()
+	d.out.event(Event{Kind: Departed, Count: confirmed})
 }

@@ -69,6 +69,7 @@ func New(cfg Config, now time.Duration) *Machine {
 	m.messages = messages{env: &m.env, table: &m.table, out: &m.out, detector: m}
 	m.antiEntropy = newAntiEntropy(&m.env, &m.table, &m.out, &m.gossip, m)
 	m.refutation = refutation{env: &m.env, table: &m.table, out: &m.out, gossip: &m.gossip, health: &m.health, detector: m}
+	m.departure = departure{env: &m.env, table: &m.table, out: &m.out, gossip: &m.gossip, health: &m.health, detector: m}
 	return m
 }
 
@@ -137,7 +138,7 @@ func (m *Machine) Tick(now time.Duration) {
 	m.advanceChecks()
 	m.expireSuspicions()
 	m.antiEntropy.advanceJoins()
-	m.advanceDeparture()
+	m.departure.tick()
 	m.refutation.tick()
 	m.endSolitude()
 	m.startProbe()

@@ -285,7 +285,7 @@ func (m *Machine) receiveAck(from Path, msg *wire.Message) {
 	if !from.Stream {
 		m.notePackets(m.in.from, false)
 	}
-	if !m.ackProbe(from, msg) && !m.ackRelay(msg) && !m.ackDeparture(msg) && !m.messages.receiveAck(from, msg) && msg.Seq < protocol.FirstWatchSeq {
+	if !m.ackProbe(from, msg) && !m.ackRelay(msg) && !m.departure.receiveAck(msg) && !m.messages.receiveAck(from, msg) && msg.Seq < protocol.FirstWatchSeq {
 		m.noteLate(from, msg.Seq)
 	}
 }
@@ -365,7 +365,7 @@ func (m *Machine) receiveNack(from Path, msg *wire.Message) {
 // replaces Unsent.
 func (m *Machine) Refused(now time.Duration, seq uint32) {
 	m.begin(now)
-	m.failNotice(seq, true)
+	m.departure.failNotice(seq, true)
 	if p := m.pendingProbe(seq); p.active && p.seq == seq && m.table.is(p.ref, p.name, p.epoch) {
 		r := &m.table.rows[p.ref]
 		refuses := !r.flags.has(streamsBlocked) // otherwise its host always does
@@ -418,7 +418,7 @@ func (m *Machine) unsent(seq uint32) {
 	if p := m.pendingProbe(seq); p.active && p.seq == seq {
 		p.unsent++
 	}
-	m.failNotice(seq, false)
+	m.departure.failNotice(seq, false)
 	m.messages.retrySoon(seq)
 }
 

@@ -21,3 +21,7 @@ func (m *Machine) Unreached() bool { return m.refutation.reach.unreached }
 // OnProbation reports whether this node is declared failed and waits before it
 // refutes that.
 func (m *Machine) OnProbation() bool { return m.refutation.probation.waiting }
+
+// Confirmed returns the number of members that have acked the departure, and
+// the number of those that needed to know of it.
+func (m *Machine) Confirmed() (confirmed, members int) { return m.departure.confirmed() }

@@ -168,3 +168,12 @@ func (m *Machine) noteDigest(of wire.Ref, digest uint32) {
 		m.solitude.outdated = false
 	}
 }
+
+// present returns the number of members that need to know of the departure. After a
+// time alone, those that have not responded yet are most likely gone.
+func (m *Machine) present() int {
+	if m.solitude.alone {
+		return m.table.peers()
+	}
+	return m.table.peers() - m.table.privatelyFailed
+}

@@ -25,13 +25,8 @@ func (m *Machine) applyClaim(u *wire.Update, fromSync, spread bool) {
 		return
 	}
 	claim := *u
-	if u.State == wire.Failed && protocol.Live(m.table.rows[ref].state) && (fromSync || m.crossedCut(ref, u)) {
-		// After a partition, each half has declared the other one
-		// failed. If both believed that when they meet again, all
-		// members would be failed. A suspicion can be refuted (H6). It
-		// has no accuser, because no member has probed the suspect just
-		// now (H13). A verdict may also end in the moment in which they
-		// meet, and come as gossip.
+	if m.doubtsFailure(ref, u, fromSync) {
+		// It has no accuser, because no member has probed the suspect just now.
 		claim.State, claim.From = wire.Suspect, ""
 	}
 	before := m.table.member(ref)
@@ -45,39 +40,11 @@ func (m *Machine) applyClaim(u *wire.Update, fromSync, spread bool) {
 	}
 	switch {
 	case !m.table.rows[ref].sameIdentity(&claim) && !m.admits(&claim):
-	case protocol.Live(before.State) && m.isHearsay(&claim):
+	case protocol.Live(before.State) && m.doubtsDeparture(&claim):
 		m.suspectDeparture(ref, &claim, spread)
 	default:
 		m.setState(ref, &claim, heardReason(claim.State), spread)
 	}
-}
-
-// cutPeriods is the number of periods for which the verdicts of a member that has
-// returned may be from the time in which it was cut off.
-const cutPeriods = 5
-
-// crossedCut reports whether a verdict may come from the other side of a cut. If
-// that lasted about as long as a suspicion, the other side has reached verdicts
-// while this one only suspects their accusers.
-func (m *Machine) crossedCut(ref wire.Ref, u *wire.Update) bool {
-	if m.table.failedSince(u.From, m.now-cutPeriods*m.ProbeInterval) {
-		return true
-	}
-	if s := m.suspicions.of(ref); s != nil && m.now-s.began >= s.least/2 {
-		return false // the member has had time to refute on this side, too
-	}
-	return m.wasMissed(u.From) || m.in.sender != u.Name && m.wasMissed(m.in.sender)
-}
-
-// wasMissed reports whether a member is suspect or failed, or was a moment ago.
-func (m *Machine) wasMissed(name string) bool {
-	ref, ok := m.table.find(name)
-	if !ok || ref == wire.Self {
-		return false
-	}
-	r := &m.table.rows[ref]
-	return r.state == wire.Suspect || m.table.failedSince(name, m.now-cutPeriods*m.ProbeInterval) ||
-		r.flags.has(recovered) && m.now-m.table.changed[ref] < cutPeriods*m.ProbeInterval
 }
 
 // heardReason returns the reason for a state that another node reports. Alive
@@ -90,7 +57,7 @@ func heardReason(s wire.State) protocol.Reason {
 }
 
 // addMember applies an update about an unknown member. Failed members are added
-// and gossiped as well (H3), so that older updates do not bring them back.
+// and gossiped as well, so that older updates do not bring them back.
 func (m *Machine) addMember(u *wire.Update, spread bool) {
 	if !protocol.Live(u.State) && m.goneSince(u) <= m.now-m.ForgetAfter {
 		m.stats.ClaimsStale++
@@ -123,7 +90,7 @@ func sameClaim(a, b *wire.Member) bool {
 }
 
 // tooFarAhead reports whether an epoch is so high that the member could not
-// refute it (H4).
+// refute it.
 func (m *Machine) tooFarAhead(epoch uint64) bool {
 	limit := m.cfg.Epoch + uint64(max(m.now-m.born, 0)) + maxEpochLead
 	return epoch > limit
@@ -131,7 +98,7 @@ func (m *Machine) tooFarAhead(epoch uint64) bool {
 
 // goneSince returns the time at which the member of an update failed or left.
 // It counts the age of the update, or members would hand an old tombstone to
-// each other without end (H14).
+// each other without end.
 func (m *Machine) goneSince(u *wire.Update) time.Duration {
 	return m.now - time.Duration(u.Age)*time.Second
 }
@@ -167,7 +134,7 @@ func (m *Machine) setState(ref wire.Ref, u *wire.Update, reason protocol.Reason,
 	if after.State == wire.Suspect {
 		m.startSuspicion(ref, by)
 	} else {
-		m.stopSuspicion(ref)
+		m.suspicions.remove(ref)
 	}
 	m.reportChange(ref, before, reason, by)
 	if spread {

@@ -140,11 +140,25 @@ func (m *Machine) Leave(now time.Duration) {
 	if m.table.self().state == wire.Left {
 		return
 	}
-	m.probe.active, m.outage = false, outage{}
+	m.probes.stop()
+	m.outage = outage{}
 	m.suspicions.clear()
+	m.reconnects.stop()
 	m.antiEntropy.stop()
-	m.next.probe, m.next.reconnect = noDeadline, noDeadline
 	m.refutation.leave()
 	m.gossip.hurry()
 	m.departure.start()
+}
+
+// SetBlocked reports that the network does not take the packets of this node,
+// or takes them again. Without them, its silence says little about the others.
+func (m *Machine) SetBlocked(blocked bool) { m.health.SetMute(blocked) }
+
+// Resumed reports that the process was paused for a time, until now, if the clock
+// of the caller did not advance meanwhile. Packets that arrived during the pause
+// may be lost, so a last call from before it does not count.
+func (m *Machine) Resumed(now, pause time.Duration) {
+	m.begin(now)
+	m.health.NotePause(pause)
+	m.refutation.notePause(pause)
 }

@@ -12,8 +12,8 @@ import (
 // process of the member, with a later epoch, is not concerned.
 func (m *Machine) Ended(now time.Duration, name string, epoch uint64) {
 	m.begin(now)
-	ref, ok := m.table.findPeer(name)
-	if !ok || !m.table.is(ref, name, epoch) || m.health.Isolated() || m.table.self().state != wire.Alive {
+	ref, ok := m.findWatched(name, epoch)
+	if !ok || m.doubtsEnd() {
 		return
 	}
 	u := wire.Update{Member: m.table.member(ref), From: m.cfg.Name}
@@ -26,13 +26,13 @@ func (m *Machine) Ended(now time.Duration, name string, epoch uint64) {
 // alone; see solitude.
 func (m *Machine) EndedUnseen(now time.Duration, name string, epoch uint64) {
 	m.begin(now)
-	ref, ok := m.table.findPeer(name)
-	if !ok || !m.table.is(ref, name, epoch) || m.table.self().state != wire.Alive {
+	ref, ok := m.findWatched(name, epoch)
+	if !ok {
 		return
 	}
 	m.table.setRefuses(ref, true)
 	if m.table.allRefuse() {
-		m.isolate()
+		m.setIsolated(true)
 		m.startSolitude()
 	}
 }
@@ -40,15 +40,22 @@ func (m *Machine) EndedUnseen(now time.Duration, name string, epoch uint64) {
 // Check probes a member now.
 func (m *Machine) Check(now time.Duration, name string, epoch uint64) {
 	m.begin(now)
-	if ref, ok := m.table.find(name); ok && m.table.peer(ref) && m.table.is(ref, name, epoch) && m.table.self().state == wire.Alive {
-		m.check(ref)
+	if ref, ok := m.findWatched(name, epoch); ok {
+		m.probeNow(ref)
 	}
 }
 
 // Accuse suspects a member, because its process has probably ended.
 func (m *Machine) Accuse(now time.Duration, name string, epoch uint64) {
 	m.begin(now)
-	if ref, ok := m.table.find(name); ok && m.table.peer(ref) && m.table.is(ref, name, epoch) && m.table.self().state == wire.Alive {
+	if ref, ok := m.findWatched(name, epoch); ok {
 		m.raiseSuspicion(ref)
 	}
+}
+
+// findWatched returns the member that the result of a watch is about, if that
+// process and this node still take part.
+func (m *Machine) findWatched(name string, epoch uint64) (wire.Ref, bool) {
+	ref, ok := m.table.findPeer(name)
+	return ref, ok && m.table.is(ref, name, epoch) && m.mayJudge()
 }

@@ -18,8 +18,9 @@ type suspicions struct {
 
 func (q *suspicions) of(ref wire.Ref) *suspicion { return q.byRef[ref] }
 
-func (q *suspicions) first() *suspicion {
-	if len(q.heap) == 0 {
+// due returns the first suspicion whose next step is due, or nil.
+func (q *suspicions) due(now time.Duration) *suspicion {
+	if len(q.heap) == 0 || q.heap[0].due > now {
 		return nil
 	}
 	return q.heap[0]
@@ -32,24 +33,23 @@ func (q *suspicions) deadline() time.Duration {
 	return q.heap[0].due
 }
 
-// add returns the suspicion of a member, or a new one if it has none. The
+// add returns an empty suspicion of a member, in place of any that it has. The
 // caller sets the times and then calls fix.
 func (q *suspicions) add(ref wire.Ref) *suspicion {
-	if s := q.byRef[ref]; s != nil {
-		return s
+	s := q.byRef[ref]
+	if s == nil {
+		if n := len(q.spare); n > 0 {
+			s, q.spare = q.spare[n-1], q.spare[:n-1]
+		} else {
+			s = new(suspicion)
+		}
+		if q.byRef == nil {
+			q.byRef = make(map[wire.Ref]*suspicion)
+		}
+		s.heapIndex, q.byRef[ref] = len(q.heap), s
+		q.heap = append(q.heap, s)
 	}
-	var s *suspicion
-	if n := len(q.spare); n > 0 {
-		s, q.spare = q.spare[n-1], q.spare[:n-1]
-	} else {
-		s = new(suspicion)
-	}
-	if q.byRef == nil {
-		q.byRef = make(map[wire.Ref]*suspicion)
-	}
-	s.ref, s.heapIndex = ref, len(q.heap)
-	q.byRef[ref] = s
-	q.heap = append(q.heap, s)
+	*s = suspicion{ref: ref, accusers: s.accusers[:0], heapIndex: s.heapIndex}
 	return s
 }
 

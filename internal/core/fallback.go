@@ -92,16 +92,3 @@ func (m *Machine) sendUpdate(to wire.Ref, u wire.Update) {
 func (m *Machine) triesStreams() bool {
 	return m.cfg.Streams && (!m.cfg.OneWay || m.health.Silence() > m.ProbeInterval)
 }
-
-// heardDuring reports whether this node received anything during a probe. Then
-// the target is silent, and not this node cut off. Usually a nack shows that.
-func (m *Machine) heardDuring(p *probe, missedNacks int) bool {
-	return missedNacks < p.asked || m.health.PacketsBlocked() && m.health.HeardSince(p.began)
-}
-
-// StreamsBlocked reports whether the named member responds to packets, but not
-// over streams.
-func (m *Machine) StreamsBlocked(name string) bool {
-	ref, ok := m.table.find(name)
-	return ok && m.table.rows[ref].flags.has(streamsBlocked)
-}

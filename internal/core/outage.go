@@ -13,16 +13,14 @@ import (
 // to failed members, so neither would hear of the other's suspicions.
 //
 // A relay that sends neither an ack nor a nack is silent itself. If all relays
-// of a probe are, many members may have failed. Then this node checks many
-// members in each period, with a probe for each, as long as most do not
+// of a probe are, many members may have failed. Then this node sends extra
+// probes to many members in each period, as long as most do not
 // respond. Relay requests and gossip go first to the member that this node
 // heard last, and last to suspects.
 //
-// A node that is cut off sees the same. So a failed check counts only if one of
-// its relays has sent a nack.
+// A node that is cut off sees the same; see unwitnessed in doubt.go.
 type outage struct {
-	until  time.Duration
-	checks []*probe
+	until time.Duration
 	// refused reports that a port began to refuse connections in this period.
 	refused bool
 }
@@ -31,27 +29,20 @@ const (
 	// outagePeriods is the number of periods after which an outage is over if
 	// there is no other sign of it.
 	outagePeriods = 2
-	// maxChecks is the maximum number of checks at the same time.
-	maxChecks = 64
-	// checksEach is the number of members that are checked in each period.
-	checksEach = 32
-	// congestedChecks replaces it during a congestion. Failures have to be found
+	// outageProbes is the number of members that get an extra probe in each period.
+	outageProbes = 32
+	// congestedProbes replaces it during a congestion. Failures have to be found
 	// in a cluster that is always overloaded, too.
-	congestedChecks = 3
+	congestedProbes = 3
 )
-
-func (o *outage) deadline() time.Duration {
-	next := noDeadline
-	for _, p := range o.checks {
-		next = min(next, p.deadline())
-	}
-	return next
-}
 
 // inOutage reports whether many members may have failed.
 func (m *Machine) inOutage() bool {
 	return m.now < m.outage.until || 2*len(m.suspicions.heap) > m.table.peers()
 }
+
+// noteRefusal records that a port has begun to refuse connections.
+func (o *outage) noteRefusal() { o.refused = true }
 
 // noteSilence notes a failed probe with silent relays as a sign of an outage.
 func (m *Machine) noteSilence(p *probe, missed int) {
@@ -67,57 +58,26 @@ func (m *Machine) noteSilence(p *probe, missed int) {
 	}
 }
 
-// checkMany checks many members at once during an outage. An isolated node also
+// probeMany probes many members at once during an outage. An isolated node also
 // does, but fewer: one that responds is enough to end the isolation. Once it is
 // alone, its probes have to do. One that cannot send would only queue packets.
-func (m *Machine) checkMany() {
-	count, refused := checksEach, m.outage.refused
+func (m *Machine) probeMany() {
+	count, refused := outageProbes, m.outage.refused
 	m.outage.refused = false
 	switch {
 	case m.solitude.alone, m.health.Mute():
 		return
 	case refused && m.health.Silence() > refusedPeriods*m.ProbeInterval:
-		count = maxChecks // it may be the last one, and has to try each port to know
+		count = maxExtraProbes // it may be the last one, and has to try each port to know
 	case m.health.Isolated():
-		count = min(1+m.table.peers()/8, checksEach)
+		count = min(1+m.table.peers()/8, outageProbes)
 	case m.now >= m.outage.until:
 		return
 	}
 	if m.health.Congested() && !refused { // the port of a slow member does not refuse
-		count = min(count, congestedChecks)
+		count = min(count, congestedProbes)
 	}
-	for _, ref := range slices.Clone(m.pickResponsive(count, wire.ForGossip, m.probe.ref)) {
-		m.check(ref)
+	for _, ref := range slices.Clone(m.pickResponsive(count, wire.ForGossip, m.probes.periodic.ref)) {
+		m.probeNow(ref)
 	}
-}
-
-// check probes a member now, in addition to the one probe of each period.
-func (m *Machine) check(ref wire.Ref) {
-	if len(m.outage.checks) >= maxChecks || m.probe.active && m.probe.ref == ref ||
-		slices.ContainsFunc(m.outage.checks, func(p *probe) bool { return p.active && p.ref == ref }) {
-		return
-	}
-	p := m.newProbe(ref)
-	m.outage.checks = append(m.outage.checks, &p)
-}
-
-func (m *Machine) advanceChecks() {
-	if len(m.outage.checks) == 0 {
-		return
-	}
-	for i := 0; i < len(m.outage.checks); i++ { // a failed check adds others
-		m.advanceProbe(m.outage.checks[i])
-	}
-	m.outage.checks = slices.DeleteFunc(m.outage.checks, func(p *probe) bool { return !p.active })
-}
-
-// pendingProbe returns the check with that number, or else the probe of the
-// period.
-func (m *Machine) pendingProbe(seq uint32) *probe {
-	for _, p := range m.outage.checks {
-		if p.seq == seq {
-			return p
-		}
-	}
-	return &m.probe
 }

@@ -8,6 +8,9 @@ type picker interface {
 	pick(n int, purpose wire.Purpose, except wire.Ref) []wire.Ref
 }
 
+// picks is memory that is used again, so that pick allocates nothing.
+type picks struct{ picked, best []wire.Ref }
+
 // pick returns up to n members from the Selector. It drops invalid ones. The
 // result is valid until the next call.
 func (m *Machine) pick(n int, purpose wire.Purpose, except wire.Ref) []wire.Ref {
@@ -17,9 +20,9 @@ func (m *Machine) pick(n int, purpose wire.Purpose, except wire.Ref) []wire.Ref 
 	if m.inOutage() {
 		return m.pickResponsive(n, purpose, except)
 	}
-	m.scratch.picked = m.cfg.Selector.Pick(m.scratch.picked[:0], n, purpose, except, m.rng)
-	kept := m.scratch.picked[:0]
-	for _, ref := range m.scratch.picked {
+	m.picks.picked = m.cfg.Selector.Pick(m.picks.picked[:0], n, purpose, except, m.rng)
+	kept := m.picks.picked[:0]
+	for _, ref := range m.picks.picked {
 		if !m.table.peer(ref) || ref == except || len(kept) == n {
 			m.stats.SelectorFaults++
 			continue
@@ -34,10 +37,10 @@ func (m *Machine) pick(n int, purpose wire.Purpose, except wire.Ref) []wire.Ref 
 func (m *Machine) pickResponsive(n int, purpose wire.Purpose, except wire.Ref) []wire.Ref {
 	sampled := max(sampleEach, 2*n)
 	m.pickAmong(sampled, n, purpose, except)
-	if sampled < m.table.peers() && (len(m.scratch.best) < n || m.rank(m.scratch.best[n-1]) > 0) {
+	if sampled < m.table.peers() && (len(m.picks.best) < n || m.rank(m.picks.best[n-1]) > 0) {
 		m.pickAmong(m.table.peers(), n, purpose, except)
 	}
-	return m.scratch.best
+	return m.picks.best
 }
 
 // sampleEach is the number of members among which the responsive ones are first
@@ -47,10 +50,10 @@ const sampleEach = 256
 // pickAmong picks the best n of some members.
 func (m *Machine) pickAmong(sampled, n int, purpose wire.Purpose, except wire.Ref) {
 	heard := m.health.LastSender()
-	m.scratch.picked = m.cfg.Selector.Pick(append(m.scratch.picked[:0], heard), min(sampled, m.table.peers()), purpose, except, m.rng)
-	best := m.scratch.best[:0]
+	m.picks.picked = m.cfg.Selector.Pick(append(m.picks.picked[:0], heard), min(sampled, m.table.peers()), purpose, except, m.rng)
+	best := m.picks.best[:0]
 	for rank := range ranks {
-		for i, ref := range m.scratch.picked {
+		for i, ref := range m.picks.picked {
 			if len(best) == n {
 				break
 			}
@@ -59,7 +62,7 @@ func (m *Machine) pickAmong(sampled, n int, purpose wire.Purpose, except wire.Re
 			}
 		}
 	}
-	m.scratch.best = best
+	m.picks.best = best
 }
 
 // ranks is the number of values of rank.

@@ -1,7 +1,7 @@
 package core
 
 import (
-	"cmp"
+	"math/bits"
 	"slices"
 	"time"
 
@@ -9,11 +9,12 @@ import (
 	"github.com/swim-go/swim/wire"
 )
 
-// probe is the pending probe: a ping, then pings through relays, then a
-// suspicion at the end of the period (SWIM 3.1). It belongs to one epoch of the
-// target, so that the process that replaces the target is not suspected.
+// probe is a pending probe: a ping, then pings through relays, then a suspicion
+// (SWIM 3.1). It belongs to one epoch of the target, so that the process that
+// replaces the target is not suspected.
 type probe struct {
 	active      bool
+	periodic    bool // it began as the probe of a period, and is no extra one
 	indirect    bool
 	ref         wire.Ref
 	name        string
@@ -30,11 +31,11 @@ type probe struct {
 	sent        int    // number of packets
 	unsent      int    // number of packets that the node could not send
 	unrouted    int    // number of them that the network refused to take
-	crowded     bool   // see Machine.Crowded
-	repeated    bool   // see doubtRefusal
-	late        bool   // it was the probe of a period that has ended
-	unconnected bool   // its ping waited for a connection when it was extended last
-	waited      int    // number of extensions because of a connection; see awaitConnection
+	crowded     bool   // there was no place for its stream
+	repeated    bool   // the ping was sent several times; see noteRefusal
+
+	extensions    int  // number of extensions because of a connection
+	wasConnecting bool // its ping waited for one when it was extended last
 }
 
 func (p *probe) deadline() time.Duration {
@@ -47,21 +48,72 @@ func (p *probe) deadline() time.Duration {
 	return p.endAt
 }
 
+// missedNacks returns the number of relays that have not responded.
+func (p *probe) missedNacks() int { return p.asked - bits.OnesCount16(p.nacked) }
+
+// probes holds the pending probes: the one of this period, and extra ones for
+// members that cannot wait for their turn.
+type probes struct {
+	next     time.Duration // the start of the next period
+	periodic probe
+	extra    []*probe
+}
+
+// maxExtraProbes is the maximum number of extra probes at the same time.
+const maxExtraProbes = 64
+
+func (ps *probes) deadline() time.Duration {
+	next := min(ps.next, ps.periodic.deadline())
+	for _, p := range ps.extra {
+		next = min(next, p.deadline())
+	}
+	return next
+}
+
+// find returns the pending probe with that number, or nil.
+func (ps *probes) find(seq uint32) *probe {
+	for _, p := range ps.extra {
+		if p.active && p.seq == seq {
+			return p
+		}
+	}
+	if p := &ps.periodic; p.active && p.seq == seq {
+		return p
+	}
+	return nil
+}
+
+// has reports whether a probe of a member is pending.
+func (ps *probes) has(ref wire.Ref) bool {
+	isFor := func(p *probe) bool { return p.active && p.ref == ref }
+	return isFor(&ps.periodic) || slices.ContainsFunc(ps.extra, isFor)
+}
+
+// canKeep reports whether a probe has a place beyond the end of this period.
+func (ps *probes) canKeep(p *probe) bool { return p != &ps.periodic || len(ps.extra) < maxExtraProbes }
+
+// hasten starts the next period at a time, unless it starts sooner anyway.
+func (ps *probes) hasten(at time.Duration) { ps.next = min(ps.next, at) }
+
+// stop ends all probes, because this node has left.
+func (ps *probes) stop() { ps.next, ps.periodic.active, ps.extra = noDeadline, false, nil }
+
 // startProbe pings the next member, once in each period.
 func (m *Machine) startProbe() {
-	if m.now < m.next.probe {
+	if m.now < m.probes.next {
 		return
 	}
 	// From now, not from the time at which it was due. After a pause, a
 	// node would otherwise make up for the missed periods with a burst of
 	// probes and suspicions.
-	m.next.probe = m.now + m.health.Patience(m.ProbeInterval)
-	if m.probe.active { // the period became shorter, so the target had too little time
-		m.probe.active = false
+	m.probes.next = m.now + m.probePeriod()
+	p := &m.probes.periodic
+	if m.isCutShort(p) {
+		p.active = false
 		m.stats.ProbesCut++
 	}
 	m.health.NotePeriod(m.seq)
-	m.checkIsolation()
+	m.setIsolated(m.isCutOff())
 	m.antiEntropy.welcomeAgain()
 	ref, ok := m.nextTarget()
 	if !ok {
@@ -71,12 +123,19 @@ func (m *Machine) startProbe() {
 		m.stats.SelectorFaults++
 		return
 	}
-	m.probe = m.newProbe(ref)
-	m.probe.endAt = min(m.next.probe, m.probe.endAt)
+	*p = m.newProbe(ref)
+	p.periodic, p.endAt = true, min(m.probes.next, p.endAt)
 	if m.health.Isolated() {
 		m.startSolitude()
 	}
-	m.checkMany()
+	m.probeMany()
+}
+
+// probeNow starts an extra probe of a member, unless it has a pending one.
+func (m *Machine) probeNow(ref wire.Ref) {
+	if len(m.probes.extra) < maxExtraProbes && !m.probes.has(ref) {
+		m.probes.extra = append(m.probes.extra, new(m.newProbe(ref)))
+	}
 }
 
 // newProbe pings a member.
@@ -85,9 +144,9 @@ func (m *Machine) newProbe(ref wire.Ref) probe {
 	p := probe{
 		active: true, ref: ref, name: target.Name, epoch: target.Epoch, incarnation: target.Incarnation,
 		seq: m.nextSeq(), began: m.now, sent: 1, view: m.digest(),
-		relayAt: m.now + m.health.Patience(m.probeTimeout(ref)),
+		relayAt: m.now + m.directTimeout(ref),
 	}
-	p.endAt = p.relayAt + m.health.Patience(m.ProbeTimeout)
+	p.endAt = p.relayAt + m.relayTimeout()
 	m.stats.Probes++
 	m.ping(ref, p.seq)
 	return p
@@ -109,13 +168,21 @@ func (m *Machine) newPing(ref wire.Ref, seq uint32, stream bool) *wire.Message {
 	return msg
 }
 
-// advanceProbe starts the next step of a pending probe if it is due.
+// advanceProbes starts the steps of the pending probes that are due.
+func (m *Machine) advanceProbes() {
+	m.advanceProbe(&m.probes.periodic)
+	for _, p := range m.probes.extra {
+		m.advanceProbe(p)
+	}
+	m.probes.extra = slices.DeleteFunc(m.probes.extra, func(p *probe) bool { return !p.active })
+}
+
 func (m *Machine) advanceProbe(p *probe) {
 	if !p.active {
 		return
 	}
-	if !m.table.is(p.ref, p.name, p.epoch) || !m.table.peer(p.ref) {
-		p.active = false // the target was replaced, has left or has failed
+	if m.isVoid(p) {
+		p.active = false
 		return
 	}
 	if !p.indirect && m.now >= min(p.relayAt, p.endAt) {
@@ -130,16 +197,13 @@ func (m *Machine) advanceProbe(p *probe) {
 // stream as well, in case the network drops packets but not streams.
 func (m *Machine) probeIndirectly(p *probe) {
 	p.indirect = true
-	// After a pause, both steps can be due at the same time. The relays
-	// still get their full time, because a suspicion without a chance to
-	// respond is worthless (H8).
-	p.endAt = max(p.endAt, m.now+m.health.Patience(min(m.ProbeTimeout, m.ProbeInterval-m.ProbeTimeout)))
-	if p == &m.probe {
-		m.next.probe = max(m.next.probe, p.endAt)
+	p.endAt = max(p.endAt, m.now+m.minRelayTimeout())
+	if p == &m.probes.periodic {
+		m.probes.next = max(m.probes.next, p.endAt)
 	}
 	relays := min(m.IndirectProbes, maxIndirect)
 	if m.health.Isolated() {
-		relays = 0 // see checkMany
+		relays = 0 // see probeMany
 	}
 	for _, ref := range m.pickRelays(relays, p.ref) {
 		p.relays[p.asked] = ref
@@ -158,185 +222,67 @@ func (m *Machine) probeIndirectly(p *probe) {
 	}
 }
 
-// failProbe ends a probe without a response.
+// failProbe ends a probe without a response, or extends it.
 func (m *Machine) failProbe(p *probe) {
 	p.active = false
-	if m.health.StuckSince(p.began) { // its packets may have waited here
-		m.stats.ProbesUnsent++
-		m.health.NoteSlow()
-		return
-	}
-	if p.unsent >= p.sent {
-		if p.unrouted > p.asked || m.health.Silence() > m.ProbeInterval { // or the hosts of the target and all relays are gone
+	switch doubt := m.doubtAboutProbe(p); doubt {
+	case unsent:
+		// Unless this node has the problem, the hosts of the target and of
+		// all relays are gone.
+		if p.unrouted > p.asked || m.health.Silence() > m.ProbeInterval {
 			m.noteSilence(p, p.asked)
 		}
-		m.stats.ProbesUnsent++
+		fallthrough
+	case stuck:
 		m.health.NoteSlow()
-		return
+		m.stats.ProbesUnsent++
+	case crowded:
+		m.stats.ProbesUnsent++
+	case connecting, justConnected:
+		m.extendProbe(p, doubt == connecting)
+	case unwitnessed:
+		m.reportFailure(p)
+	case refuted:
+		m.noteFailure(p)
+	case noProbeDoubt:
+		m.noteFailure(p)
+		m.raiseSuspicion(p.ref)
 	}
-	if p.crowded && m.blocksPackets(p.ref) {
-		m.stats.ProbesUnsent++ // nothing else could have reached the target
-		return
+}
+
+// extendProbe gives a probe another ProbeTimeout. That of the period becomes an
+// extra one, because the next one is due.
+func (m *Machine) extendProbe(p *probe, connecting bool) {
+	if p == &m.probes.periodic {
+		m.health.NoteSlow()
+		p = new(*p)
+		m.probes.extra = append(m.probes.extra, p)
 	}
-	if m.awaitConnection(p) {
-		return
-	}
+	p.active, p.endAt, p.wasConnecting = true, m.now+m.ProbeTimeout, connecting
+	p.extensions++
+}
+
+func (m *Machine) reportFailure(p *probe) {
 	m.stats.ProbesFailed++
 	m.reportProbe(p, 0)
-	missed := p.missedNacks()
-	heard := m.heardDuring(p, missed)
-	if p == &m.probe || p.late {
-		m.degradeHealth(missed, heard)
-	} else if !heard {
-		return // see outage
-	}
-	m.noteSilence(p, missed)
-	if m.table.rows[p.ref].incarnation != p.incarnation {
-		return // it refuted something since the probe began
-	}
-	m.raiseSuspicion(p.ref)
 }
 
-// connecting reports whether packets to a member still wait for a connection. On a
-// busy machine, the TLS handshakes of many processes that start take seconds.
-func (m *Machine) connecting(ref wire.Ref) bool {
-	return m.cfg.Connecting != nil && m.cfg.Connecting(m.table.addr(ref))
-}
-
-// maxWaits is the number of times that a probe is extended by ProbeTimeout because
-// of a connection. A frozen process never completes one.
-const maxWaits = 10
-
-// awaitConnection extends a failed probe whose ping has not been sent yet, or only
-// since its last extension, and reports whether it did. It becomes a check, because
-// the next probe is due.
-func (m *Machine) awaitConnection(p *probe) bool {
-	before := p.unconnected
-	p.unconnected = m.connecting(p.ref)
-	if p.waited >= maxWaits || !p.unconnected && !before || p == &m.probe && len(m.outage.checks) >= maxChecks {
-		return false
-	}
-	if p == &m.probe {
-		m.health.NoteSlow()
-		check := *p
-		check.late = true
-		p = &check
-		m.outage.checks = append(m.outage.checks, p)
-	}
-	p.active, p.endAt = true, m.now+m.ProbeTimeout
-	p.waited++
-	return true
-}
-
-// raiseSuspicion suspects a member, or confirms an existing suspicion.
-func (m *Machine) raiseSuspicion(ref wire.Ref) {
-	if m.health.Isolated() {
-		return // the member is not the problem, or not the only one
-	}
-	if m.table.unsettled(ref) {
-		m.keepVerdict(ref)
-		return
-	}
-	if m.table.rows[ref].state == wire.Suspect {
-		m.confirm(ref, m.cfg.Name)
-		return
-	}
-	m.stats.SuspicionsRaised++
-	u := wire.Update{Member: m.table.member(ref), From: m.cfg.Name}
-	u.State = wire.Suspect
-	m.setState(ref, &u, protocol.ProbeFailed, true)
-	m.notifySuspect(ref)
-}
-
-// degradeHealth counts a failed probe as a sign that this node is slow, unless
-// a relay has sent a nack. Lifeguard counts each failed probe and each missing
-// nack (IV-A). But one nack shows that packets arrive here, so the target has
-// the problem. Otherwise all members would probe more slowly when a quarter of
-// the cluster is paused.
-func (m *Machine) degradeHealth(missedNacks int, heard bool) {
-	m.stats.NacksMissed += uint64(missedNacks)
-	if !heard {
-		m.health.NoteSlow()
-		m.refutation.noteUnheard()
-	}
-}
-
-func (p *probe) missedNacks() int {
-	missed := 0
-	for i := range p.asked {
-		if p.nacked&(1<<i) == 0 {
-			missed++
+// noteFailure reports a failed probe, and learns from it.
+//
+// It is a sign that this node is slow, unless a relay has sent a nack.
+// Lifeguard counts each failed probe and each missing nack (IV-A). But one nack
+// shows that packets arrive here, so the target has the problem. Otherwise all
+// members would probe more slowly when a quarter of the cluster is paused.
+func (m *Machine) noteFailure(p *probe) {
+	m.reportFailure(p)
+	if p.periodic {
+		m.stats.NacksMissed += uint64(p.missedNacks())
+		if !m.heardDuring(p) {
+			m.health.NoteSlow()
+			m.refutation.noteUnheard()
 		}
 	}
-	return missed
-}
-
-// findRelay returns the index of the relay with that name.
-func (m *Machine) findRelay(p *probe, name string) (int, bool) {
-	i := slices.IndexFunc(p.relays[:p.asked], func(ref wire.Ref) bool {
-		return m.table.known(ref) && m.table.name(ref) == name
-	})
-	return i, i >= 0
-}
-
-// receiveAck processes the response to a ping: of the pending probe, for
-// another member, or about the departure.
-func (m *Machine) receiveAck(from Path, msg *wire.Message) {
-	if !from.Stream {
-		m.notePackets(m.in.from, false)
-	}
-	if !m.ackProbe(from, msg) && !m.ackRelay(msg) && !m.departure.receiveAck(msg) && !m.messages.receiveAck(from, msg) && msg.Seq < protocol.FirstWatchSeq {
-		m.noteLate(from, msg.Seq)
-	}
-}
-
-func (m *Machine) ackProbe(from Path, msg *wire.Message) bool {
-	p := m.pendingProbe(msg.Seq)
-	if !p.active || msg.Seq != p.seq || protocol.AckTarget(msg) != p.name {
-		return false
-	}
-	view := cmp.Or(*protocol.ViewDigest(msg), p.view)
-	if msg.Sender.Name == p.name {
-		if msg.Sender.Epoch < p.epoch {
-			return false // from the process that it replaced
-		}
-	} else if _, asked := m.findRelay(p, msg.Sender.Name); !asked {
-		return false
-	}
-	p.active = false
-	m.stats.ProbesAcked++
-	m.health.NoteAck()
-	var took time.Duration
-	switch {
-	case msg.Sender.Name != p.name:
-		m.stats.ProbesRelayed++
-	case from.Stream:
-		m.stats.ProbesStreamed++
-	default:
-		took = max(m.now-p.began, 1)
-	}
-	m.reportProbe(p, took)
-	if msg.Sender.Name == p.name && m.table.is(p.ref, p.name, p.epoch) {
-		if from.Stream {
-			m.countStreamAck()
-			m.notePackets(p.ref, true)
-		} else {
-			delete(m.witnesses, p.ref)
-			if !p.repeated { // otherwise it is unknown to which ping the ack responds
-				m.table.rows[p.ref].observe(m.now - p.began)
-				m.messages.reportPing(p.ref, m.now-p.began, msg.Payload)
-			}
-		}
-		m.antiEntropy.noteAgreement(p.ref, view)
-		m.noteDigest(p.ref, view)
-	} else if m.table.is(p.ref, p.name, p.epoch) { // a relay forwards the digest, too
-		m.noteWitness(p.ref, msg.Sender.Name)
-		if m.solitude.endAt != 0 && m.table.rows[p.ref].private != 0 { // there may be no other way to it
-			m.show(p.ref, 0, protocol.Refuted)
-		}
-		m.antiEntropy.noteAgreement(p.ref, view)
-	}
-	return true
+	m.noteSilence(p, p.missedNacks())
 }
 
 // reportProbe reports the end of a probe. took is the round-trip time, or 0 if the
@@ -344,89 +290,5 @@ func (m *Machine) ackProbe(from Path, msg *wire.Message) bool {
 func (m *Machine) reportProbe(p *probe, took time.Duration) {
 	if m.cfg.Probes && m.table.is(p.ref, p.name, p.epoch) {
 		m.out.event(Event{Kind: Probed, After: m.table.member(p.ref), Took: took})
-	}
-}
-
-func (m *Machine) receiveNack(from Path, msg *wire.Message) {
-	if m.refutation.receiveCheckNack(msg) {
-		return
-	}
-	p := m.pendingProbe(msg.Seq)
-	i, asked := m.findRelay(p, msg.Sender.Name)
-	if !p.active || msg.Seq != p.seq || msg.Target != p.name || !asked {
-		m.noteLate(from, msg.Seq)
-		return
-	}
-	p.nacked |= 1 << i
-}
-
-// Refused reports that the host of the receiver refused the stream for the
-// request with number seq. So the host is up, and no process listens there. It
-// replaces Unsent.
-func (m *Machine) Refused(now time.Duration, seq uint32) {
-	m.begin(now)
-	m.departure.failNotice(seq, true)
-	if p := m.pendingProbe(seq); p.active && p.seq == seq && m.table.is(p.ref, p.name, p.epoch) {
-		r := &m.table.rows[p.ref]
-		refuses := !r.flags.has(streamsBlocked) // otherwise its host always does
-		m.outage.refused = m.outage.refused || refuses && !r.refuses
-		m.table.setRefuses(p.ref, refuses)
-		m.doubtRefusal(p)
-	}
-	m.unsent(seq)
-	if m.LoneTime > 0 && m.table.allRefuse() { // the verdict must not wait for a period that has become longer
-		m.next.probe = min(m.next.probe, max(m.now, m.health.LastHeard()+m.LoneTime))
-	}
-}
-
-// Unrouted reports that the network did not take the packet with the request
-// number seq, for example because no route leads to the receiver. It replaces
-// Unsent.
-func (m *Machine) Unrouted(now time.Duration, seq uint32) {
-	m.begin(now)
-	if p := m.pendingProbe(seq); p.active && p.seq == seq {
-		p.unrouted++
-	}
-	m.unsent(seq)
-}
-
-// Crowded reports that this node or the receiver has too many streams for the
-// request with number seq. Where packets are blocked, that request was the only
-// one that could arrive, so its failure says nothing about the receiver. It
-// replaces Unsent.
-func (m *Machine) Crowded(now time.Duration, seq uint32) {
-	m.begin(now)
-	if p := m.pendingProbe(seq); p.active && p.seq == seq {
-		p.crowded = true
-	}
-	for _, s := range m.suspicions.heap {
-		if s.callSeq == seq && m.blocksPackets(s.ref) {
-			s.crowded = true
-		}
-	}
-	m.unsent(seq)
-}
-
-// Unsent reports that the request with number seq could not be sent. A probe of
-// which no packet was sent raises no suspicion.
-func (m *Machine) Unsent(now time.Duration, seq uint32) {
-	m.begin(now)
-	m.unsent(seq)
-}
-
-func (m *Machine) unsent(seq uint32) {
-	if p := m.pendingProbe(seq); p.active && p.seq == seq {
-		p.unsent++
-	}
-	m.departure.failNotice(seq, false)
-	m.messages.retrySoon(seq)
-}
-
-// noteLate counts a response that no request waits for. One over a stream is no
-// sign of a congestion: it is also late if its packets were lost.
-func (m *Machine) noteLate(from Path, seq uint32) {
-	m.stats.MessagesLate++
-	if !from.Stream {
-		m.health.NoteLate(seq)
 	}
 }

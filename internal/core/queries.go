@@ -1,5 +1,109 @@
 package core
 
+import (
+	"iter"
+	"time"
+
+	"github.com/swim-go/swim/wire"
+)
+
+// The state of the Machine for the node and its other protocols. These are no
+// inputs, and may be called between two.
+
+// Local returns the local member.
+func (m *Machine) Local() wire.Member { return m.table.member(wire.Self) }
+
+// Member returns the member with that name, which may be the local one.
+func (m *Machine) Member(name string) (wire.Member, bool) {
+	ref, ok := m.table.find(name)
+	if !ok {
+		return wire.Member{}, false
+	}
+	return m.table.view(ref), true
+}
+
+// Members returns an iterator over the members in all states, the local one
+// first.
+func (m *Machine) Members() iter.Seq[wire.Member] {
+	return func(yield func(wire.Member) bool) {
+		if !yield(m.Local()) {
+			return
+		}
+		for ref := range m.table.refs() {
+			if !yield(m.table.view(ref)) {
+				return
+			}
+		}
+	}
+}
+
+// RoundTrip returns the smoothed round-trip time to a member and its deviation.
+// ok is false if the member never responded to a direct ping.
+func (m *Machine) RoundTrip(name string) (smoothed, deviation time.Duration, ok bool) {
+	ref, ok := m.table.find(name)
+	if !ok || m.table.rows[ref].roundTrip == 0 {
+		return 0, 0, false
+	}
+	r := &m.table.rows[ref]
+	return time.Duration(r.roundTrip) * time.Microsecond, time.Duration(r.deviation) * time.Microsecond, true
+}
+
+// Len returns the number of live members, including the local one.
+func (m *Machine) Len() int { return m.table.live - m.table.privatelyFailed }
+
+// Health returns the local health: 0 is good, and HealthMax is the worst.
+func (m *Machine) Health() int { return m.health.Score() }
+
+// View returns a number that stands for the live members that this node knows.
+// Nodes with the same view have the same number.
+func (m *Machine) View() uint64 { return uint64(m.digest()) }
+
+// Stats returns the counters.
+func (m *Machine) Stats() Stats { return m.stats }
+
+// Peer returns the member with that name as this node treats it, in any state.
+func (m *Machine) Peer(name string) (wire.Member, bool) {
+	ref, ok := m.table.find(name)
+	if !ok {
+		return wire.Member{}, false
+	}
+	return m.table.member(ref), true
+}
+
+// Share returns an identity that equals id: the one in the table if there is one,
+// so that a second list of the members needs less memory.
+func (m *Machine) Share(id Identity) *Identity {
+	if ref, ok := m.table.find(id.Name); ok && *m.table.rows[ref].identity == id {
+		return m.table.rows[ref].identity
+	}
+	return new(id)
+}
+
+// Peers appends up to n live members to dst. The Selector chooses them, as for
+// gossip.
+func (m *Machine) Peers(dst []wire.Member, n int) []wire.Member {
+	for _, ref := range m.pick(n, wire.ForGossip, wire.Self) {
+		dst = append(dst, m.table.member(ref))
+	}
+	return dst
+}
+
+// PacketsBlocked reports whether streams reach this node, but no packets.
+func (m *Machine) PacketsBlocked() bool { return m.health.PacketsBlocked() }
+
+// BlocksPackets reports whether streams reach the named member, but no packets.
+func (m *Machine) BlocksPackets(name string) bool {
+	ref, ok := m.table.find(name)
+	return ok && m.blocksPackets(ref)
+}
+
+// StreamsBlocked reports whether the named member responds to packets, but not
+// over streams.
+func (m *Machine) StreamsBlocked(name string) bool {
+	ref, ok := m.table.find(name)
+	return ok && m.table.rows[ref].flags.has(streamsBlocked)
+}
+
 // Agreement returns the number of members that have responded with the current
 // local digest, the number that is enough, and the last member that has
 // responded with another one, or "".
@@ -25,3 +129,15 @@ func (m *Machine) OnProbation() bool { return m.refutation.probation.waiting }
 // Confirmed returns the number of members that have acked the departure, and
 // the number of those that needed to know of it.
 func (m *Machine) Confirmed() (confirmed, members int) { return m.departure.confirmed() }
+
+// Isolated reports whether no packets arrive although there are live members.
+// Members that solitude declared failed count as live.
+func (m *Machine) Isolated() bool { return m.health.Isolated() }
+
+// Silence returns the time without packets from other nodes until now, and
+// reports whether it is too long. The event Isolated follows with the next probe.
+// Unlike that, it makes no exception for slow probes: Majority promises a time.
+func (m *Machine) Silence(now time.Duration) (since time.Duration, isolated bool) {
+	since = m.health.Silence() + max(now-m.now, 0)
+	return since, m.health.Isolated() || m.table.peers() > 0 && since > isolationPeriods*m.ProbeInterval
+}

@@ -42,7 +42,7 @@ func (m *Machine) accept(from Path, msg *wire.Message) bool {
 		}
 	case protocol.Ping:
 		// A response for another member would keep a failed one alive
-		// as long as another process uses its address (H11).
+		// as long as another process uses its address.
 		if msg.Target != m.cfg.Name {
 			m.stats.MessagesMisdirected++
 			return false
@@ -165,7 +165,7 @@ func (m *Machine) correctSender(from Path, msg *wire.Message) {
 // the local member, if the message was wrong about it, and the sender, if this
 // node regards it as suspect or gone, so that it can refute that at once.
 // Otherwise a member that returns after a long pause would remain failed at all
-// nodes that no longer gossip its failure (H2).
+// nodes that no longer gossip its failure.
 func (m *Machine) addCorrections(answer *wire.Message, to *wire.Sender) {
 	if m.refutation.told.wrong {
 		m.out.addUpdate(answer, m.claim(wire.Self))
@@ -179,7 +179,7 @@ func (m *Machine) addCorrections(answer *wire.Message, to *wire.Sender) {
 // or knows a later epoch of it. A higher incarnation in the message does not
 // change that: this node has missed the refutation and gets it in response. A
 // member that has left is told so in vain, because it looks the same as one
-// that another member reported as left (H5).
+// that another member reported as left.
 func (m *Machine) accusationOf(s *wire.Sender) (wire.Ref, bool) {
 	ref, ok := m.table.find(s.Name)
 	if !ok {

@@ -1,30 +1,41 @@
 package core
 
 import (
+	"time"
+
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/wire"
 )
 
+// reconnects heals partitions.
+//
 // Probes, gossip and syncs go to live members only. After a partition that
 // lasted longer than a suspicion, each half has declared the other failed, and
-// no message would ever connect them again (H6). So each node pings a failed
+// no message would ever connect them again. So each node pings a failed
 // member from time to time. The ping contains the update that declares the
 // member failed. A live member refutes it in the ack and says what it knows
 // about this node, and then the two compare their lists as usual.
+type reconnects struct {
+	next       time.Duration
+	streamTurn bool // the next attempt uses a stream
+}
+
+// stop ends the attempts, because this node has left.
+func (r *reconnects) stop() { r.next = noDeadline }
 
 // scheduleReconnect schedules the next attempt if there is none.
 func (m *Machine) scheduleReconnect() {
-	if m.next.reconnect == noDeadline && m.ReconnectInterval > 0 && protocol.Live(m.table.self().state) {
-		m.next.reconnect = m.now + m.reconnectInterval()
+	if m.reconnects.next == noDeadline && m.ReconnectInterval > 0 && protocol.Live(m.table.self().state) {
+		m.reconnects.next = m.now + m.reconnectInterval()
 	}
 }
 
 // reconnect pings one failed member.
 func (m *Machine) reconnect() {
-	if m.now < m.next.reconnect {
+	if m.now < m.reconnects.next {
 		return
 	}
-	m.next.reconnect = noDeadline
+	m.reconnects.next = noDeadline
 	ref, ok := m.randomFailed()
 	if !ok {
 		return
@@ -32,9 +43,9 @@ func (m *Machine) reconnect() {
 	m.scheduleReconnect()
 	m.stats.Retries++
 	// Every second time over a stream, as a firewall may drop all packets to it.
-	stream := m.blocksPackets(ref) || m.cfg.Streams && m.stats.Retries%2 == 0
-	msg := m.out.newMessage(m.table.addr(ref), protocol.Ping, stream)
-	msg.Seq, msg.Target, *protocol.ViewDigest(msg) = m.nextSeq(), m.table.name(ref), m.digest()
+	stream := m.reconnects.streamTurn
+	m.reconnects.streamTurn = !stream
+	msg := m.newPing(ref, m.nextSeq(), stream || m.blocksPackets(ref))
 	m.out.addUpdate(msg, m.claim(ref))
 }
 

@@ -145,30 +145,18 @@ func (m *Machine) sendNack(r *relay) {
 // this node failed. That confirms a suspicion as well as an own probe, from
 // another place in the network than the asker's, and costs nothing. So a
 // crashed member has a second accuser as soon as it has one.
-func (m *Machine) relayTimedOut(name string) bool {
+func (m *Machine) relayTimedOut(ref wire.Ref) bool {
 	for i := range m.relays.pending {
-		if r := &m.relays.pending[i]; r.target == name && m.timedOut(r) {
+		if r := &m.relays.pending[i]; r.target == m.table.name(ref) && m.confirms(r, ref) {
 			return true
 		}
 	}
 	return false
 }
 
-// timedOut reports whether the target of a relay should have responded by now.
-// The result does not count if this node was paused meanwhile, received no
-// packets or has failed probes: a node that loses four of five packets is a bad
-// witness. An address check does not count either. A suspect requests it, so in a
-// network that loses packets, one lost ping would confirm each suspicion.
-func (m *Machine) timedOut(r *relay) bool {
-	if ref, ok := m.table.find(r.target); ok && m.connecting(ref) {
-		return false // it has not got the ping yet
-	}
-	return r.nacked && !r.isCheck && !m.health.PausedSince(r.began) && m.health.HeardSince(r.began) && m.health.Score() == 0
-}
-
 // confirmByRelay confirms an existing suspicion when the relay has timed out.
 func (m *Machine) confirmByRelay(r *relay) {
-	if ref, ok := m.table.find(r.target); ok && m.table.rows[ref].state == wire.Suspect && m.timedOut(r) {
+	if ref, ok := m.table.find(r.target); ok && m.table.rows[ref].state == wire.Suspect && m.confirms(r, ref) {
 		m.confirm(ref, m.cfg.Name)
 	}
 }

@@ -31,20 +31,36 @@ type solitude struct {
 	refused bool
 }
 
-const (
-	// solitudePeriods is the number of protocol periods without any packet
-	// after which a node regards itself as alone.
-	solitudePeriods = 30
-	// returnPeriods is the number of periods for which the members are
-	// suspect after the first packet.
-	returnPeriods = 2
-)
+// returnPeriods is the number of periods for which the members are suspect after
+// the first packet.
+const returnPeriods = 2
 
 func (s *solitude) deadline() time.Duration {
 	if s.endAt == 0 {
 		return noDeadline
 	}
 	return s.endAt
+}
+
+// setIsolated records whether this node is isolated, and reports when it becomes
+// so. It cannot know whether the network or all other members failed. So it
+// declares none of them failed for long.
+func (m *Machine) setIsolated(isolated bool) {
+	if isolated && !m.health.Isolated() {
+		m.out.event(Event{Kind: Isolated, Count: m.table.peers()})
+	}
+	m.health.SetIsolated(isolated)
+}
+
+// noteMessage records that a message has arrived from another node.
+func (m *Machine) noteMessage(from Path) {
+	if m.health.Isolated() {
+		m.out.event(Event{Kind: Reconnected})
+	}
+	silence := m.now - m.health.LastHeard()
+	m.health.NoteMessage(m.in.from, from.Stream)
+	m.table.setRefuses(m.in.from, false)
+	m.leaveSolitude(silence)
 }
 
 // keepVerdict makes the private verdict about a member that of its row, since the member
@@ -66,17 +82,13 @@ func (m *Machine) show(ref wire.Ref, s wire.State, reason protocol.Reason) {
 }
 
 // startSolitude declares all members failed to the users of this node, when it
-// has been isolated for long enough. It need not wait if the ports of all
-// members refuse connections: then it is more likely that the processes have
-// ended than that a firewall rejects everything.
+// has been isolated for long enough.
 func (m *Machine) startSolitude() {
-	reason := protocol.Expired
-	switch {
-	case m.solitude.alone:
+	if m.solitude.alone {
 		return
-	case m.table.allRefuse():
-		reason = protocol.PortClosed
-	case m.health.Unanswered() < m.solitudeTime():
+	}
+	reason, alone := m.isAlone()
+	if !alone {
 		return
 	}
 	m.solitude.alone, m.solitude.endAt = true, 0
@@ -85,13 +97,6 @@ func (m *Machine) startSolitude() {
 			m.show(ref, wire.Failed, reason)
 		}
 	}
-}
-
-func (m *Machine) solitudeTime() time.Duration {
-	if m.LoneTime > 0 && m.table.peers() <= 2 {
-		return m.LoneTime
-	}
-	return solitudePeriods * m.ProbeInterval
 }
 
 // leaveSolitude shows the members as suspect again, because a packet has
@@ -137,7 +142,7 @@ func (m *Machine) endSolitude() {
 		m.solitude.endAt = 0 // the verdicts stay
 		return
 	}
-	if (m.solitude.outdated || m.solitude.refused) && m.checkPrivate() {
+	if (m.solitude.outdated || m.solitude.refused) && m.probePrivate() {
 		m.solitude.endAt = m.now + returnPeriods*m.ProbeInterval
 		return
 	}
@@ -149,12 +154,12 @@ func (m *Machine) endSolitude() {
 	}
 }
 
-// checkPrivate probes the members that are still suspect to the users alone, and
+// probePrivate probes the members that are still suspect to the users alone, and
 // reports whether there are any.
-func (m *Machine) checkPrivate() (remain bool) {
+func (m *Machine) probePrivate() (remain bool) {
 	for ref := range m.table.refs() {
 		if m.table.rows[ref].private != 0 && m.table.peer(ref) {
-			m.check(ref)
+			m.probeNow(ref)
 			remain = true
 		}
 	}

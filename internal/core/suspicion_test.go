@@ -12,14 +12,14 @@ import (
 // Lifeguard section IV-B: max(Min, Max - (Max-Min)·log(C+1)/log(K+1)). With K =
 // 3, each doubling of C+1 removes half of the time above Min.
 func TestSuspicionTimeoutFollowsLifeguard(t *testing.T) {
-	s := suspicion{least: 10 * time.Second, most: 60 * time.Second, needed: 3, accusers: []string{"first"}}
+	s := suspicion{suspicionLimits: suspicionLimits{least: 10 * time.Second, most: 60 * time.Second, needed: 3}, accusers: []string{"first"}}
 	want := []time.Duration{60 * time.Second, 35 * time.Second, 20376 * time.Millisecond, 10 * time.Second}
 	for c, name := range []string{"", "b", "c", "d"} {
 		if c > 0 {
 			if !s.wants(name) {
 				t.Fatalf("accuser %q is new and not wanted", name)
 			}
-			s.confirm(name)
+			s.accusers = append(s.accusers, name)
 		}
 		if got := s.timeout(); got < want[c]-60*time.Millisecond || got > want[c]+60*time.Millisecond {
 			t.Errorf("with %d confirmations %v, want %v", c, got, want[c])
@@ -108,9 +108,9 @@ func TestSuspicionsComeDueInOrder(t *testing.T) {
 			}
 			return int(a.ref - b.ref)
 		})
-		for q.first() != nil {
-			got = append(got, pair{q.deadline(), q.first().ref})
-			q.remove(q.first().ref)
+		for q.due(noDeadline) != nil {
+			got = append(got, pair{q.deadline(), q.due(noDeadline).ref})
+			q.remove(q.due(noDeadline).ref)
 		}
 		if !slices.Equal(got, want) {
 			t.Fatalf("seed %d: came due as %v, want %v", seed, got, want)

@@ -133,6 +133,17 @@ func (t *table) failedSince(name string, since time.Duration) bool {
 	return r.state == wire.Failed || r.flags.has(returned) && t.changed[ref] > since
 }
 
+// missedSince reports whether another member is suspect or failed, or was after
+// a time and its process had lived on.
+func (t *table) missedSince(name string, since time.Duration) bool {
+	ref, ok := t.find(name)
+	if !ok || ref == wire.Self {
+		return false
+	}
+	r := &t.rows[ref]
+	return r.state == wire.Suspect || r.state == wire.Failed || r.flags.has(returned|recovered) && t.changed[ref] > since
+}
+
 // allRefuse reports whether the ports of all live members refuse connections.
 func (t *table) allRefuse() bool {
 	for ref := range t.refs() {

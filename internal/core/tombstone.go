@@ -8,9 +8,9 @@ import (
 )
 
 // sweep forgets the members that have gone so long ago that no old update about
-// them is left in the cluster (H14).
+// them is left in the cluster.
 func (m *Machine) sweep() {
-	if m.now < m.next.sweep {
+	if m.now < m.nextSweep {
 		return
 	}
 	for ref := range m.table.refs() {
@@ -18,7 +18,7 @@ func (m *Machine) sweep() {
 			m.forget(ref)
 		}
 	}
-	m.next.sweep = noDeadline
+	m.nextSweep = noDeadline
 	if m.table.dead > 0 {
 		m.scheduleSweep()
 	}
@@ -35,8 +35,8 @@ func (m *Machine) forget(ref wire.Ref) {
 
 // scheduleSweep schedules the next sweep if there is none.
 func (m *Machine) scheduleSweep() {
-	if m.next.sweep == noDeadline {
-		m.next.sweep = m.now + m.sweepInterval()
+	if m.nextSweep == noDeadline {
+		m.nextSweep = m.now + m.sweepInterval()
 	}
 }
 

@@ -1,0 +1,442 @@
+package core
+
+import (
+	"time"
+
+	"github.com/swim-go/swim/internal/protocol"
+	"github.com/swim-go/swim/wire"
+)
+
+// This file has all that delays or vetoes a verdict, in the order in which a
+// silent member meets it:
+//
+//	1. probe         the time for a ping and its relays
+//	2. suspicion     whether a probe without a response begins one
+//	3. confirmation  whether this node, as a relay, is a second accuser
+//	4. timeout       the time that a suspect has to refute
+//	5. verdict       whether the end of that time makes it failed
+//	6. reports       whether the verdict of another node or of a watch counts
+//	7. isolation     when a node that hears no other one gives up all members
+//
+// The functions change nothing. Their callers act on the answers. Most ask
+// m.health whether the silence may be that of this node.
+//
+// Two more delays come before any input, in package node: the clock of the
+// Machine stands while the process is stopped, and packets that wait in the
+// socket are read before Tick. docs/detection.md has all in one table.
+
+// 1. Probe
+
+// probePeriod returns the time until the next probe.
+func (m *Machine) probePeriod() time.Duration { return m.health.Patience(m.ProbeInterval) }
+
+// directTimeout returns the time after which a probe is repeated through
+// relays: twice the usual round trip. A short timeout costs a few packets but
+// raises no suspicion, since relayTimeout follows. The minimum prevents a short
+// pause of either process from counting as a timeout.
+func (m *Machine) directTimeout(ref wire.Ref) time.Duration {
+	timeout := m.ProbeTimeout
+	if r := &m.table.rows[ref]; r.roundTrip != 0 {
+		usual := time.Duration(r.roundTrip+4*r.deviation) * time.Microsecond
+		timeout = min(timeout, max(timeout/minTimeoutShare, 2*usual))
+	}
+	return m.health.Patience(timeout)
+}
+
+// minTimeoutShare is ProbeTimeout divided by the minimum of directTimeout.
+const minTimeoutShare = 5
+
+// relayTimeout returns the time that the target and the relays have after that,
+// unless the period ends sooner.
+func (m *Machine) relayTimeout() time.Duration { return m.health.Patience(m.ProbeTimeout) }
+
+// minRelayTimeout returns the time that they have in any case. After a pause,
+// both timeouts of a probe can be over at once, and a suspicion without a
+// chance to respond is worthless.
+func (m *Machine) minRelayTimeout() time.Duration {
+	return m.health.Patience(min(m.ProbeTimeout, m.ProbeInterval-m.ProbeTimeout))
+}
+
+// isVoid reports whether a probe ends without a result, because its target has
+// gone or was replaced by another process.
+func (m *Machine) isVoid(p *probe) bool {
+	return !m.table.is(p.ref, p.name, p.epoch) || !m.table.peer(p.ref)
+}
+
+// isCutShort reports whether a probe ends without a result at the start of a
+// period. The period became shorter, so the target had too little time.
+func (m *Machine) isCutShort(p *probe) bool { return p.active && m.now < p.endAt }
+
+// 2. Suspicion
+
+// probeDoubt is a reason not to suspect the target of a probe that got no
+// response.
+type probeDoubt uint8
+
+const (
+	noProbeDoubt probeDoubt = iota
+	// stuck: the transport took no packets, so those of the probe may have
+	// waited here.
+	stuck
+	// unsent: none of its messages could be sent.
+	unsent
+	// crowded: packets are blocked, and there was no place for the stream.
+	crowded
+	// connecting: its ping still waits for a connection. The probe is extended.
+	connecting
+	// justConnected: it waited until a moment ago. The probe is extended too.
+	justConnected
+	// unwitnessed: it is an extra probe, and not even a relay responded. A node
+	// that is cut off would suspect dozens of members in each period.
+	unwitnessed
+	// refuted: the target has raised its incarnation since the probe began.
+	refuted
+)
+
+// maxExtensions is the number of times that a probe is extended by ProbeTimeout
+// because of a connection. A frozen process never completes one.
+const maxExtensions = 10
+
+// doubtAboutProbe returns the first reason against a suspicion.
+func (m *Machine) doubtAboutProbe(p *probe) probeDoubt {
+	mayExtend := p.extensions < maxExtensions && m.probes.canKeep(p)
+	switch {
+	case m.health.StuckSince(p.began):
+		return stuck
+	case p.unsent >= p.sent:
+		return unsent
+	case p.crowded && m.blocksPackets(p.ref):
+		return crowded
+	case mayExtend && m.isConnecting(p.ref):
+		return connecting
+	case mayExtend && p.wasConnecting:
+		return justConnected
+	case !p.periodic && !m.heardDuring(p):
+		return unwitnessed
+	case m.table.rows[p.ref].incarnation != p.incarnation:
+		return refuted
+	}
+	return noProbeDoubt
+}
+
+// isConnecting reports whether packets to a member still wait for a connection.
+// On a busy machine, the TLS handshakes of many processes take seconds.
+func (m *Machine) isConnecting(ref wire.Ref) bool {
+	return m.cfg.Connecting != nil && m.cfg.Connecting(m.table.addr(ref))
+}
+
+// heardDuring reports whether this node received anything during a probe. Then
+// the target is silent, and not this node cut off. Usually a nack shows that.
+func (m *Machine) heardDuring(p *probe) bool {
+	return p.nacked != 0 || m.health.PacketsBlocked() && m.health.HeardSince(p.began)
+}
+
+// mayAccuse reports whether this node may begin or confirm a suspicion after a
+// probe or a watch. If it is isolated, the member is not the problem, or not
+// the only one.
+func (m *Machine) mayAccuse() bool { return !m.health.Isolated() }
+
+// 3. Confirmation
+
+// confirms reports whether a ping that this node sent as a relay makes it an
+// accuser of the target.
+func (m *Machine) confirms(r *relay, target wire.Ref) bool {
+	switch {
+	case !r.nacked:
+		return false // the target still has time
+	case r.isCheck:
+		return false // a suspect asks for those, so one lost ping would confirm each suspicion
+	case m.isConnecting(target):
+		return false // it has not got the ping yet
+	case m.health.PausedSince(r.began), !m.health.HeardSince(r.began):
+		return false // this node may have missed the ack
+	}
+	return m.health.Score() == 0 // a node that loses four of five packets is a bad witness
+}
+
+// 4. Timeout
+
+// mayJudge reports whether this node times suspicions. One that has left
+// declares no member failed.
+func (m *Machine) mayJudge() bool { return protocol.Live(m.table.self().state) }
+
+// suspicionLimits returns the limits for the timeout of a suspicion.
+func (m *Machine) suspicionLimits() suspicionLimits {
+	least := m.suspicionTimeout()
+	return suspicionLimits{
+		least: least, most: least * time.Duration(max(m.SuspicionMaxMult, 1)),
+		// Neither the suspect nor the first accuser can confirm. With fewer
+		// than K other members, K confirmations would never come.
+		needed: max(min(m.Confirmations, maxConfirmations, m.table.live-2), 0),
+	}
+}
+
+// suspicionTimeout returns the minimum duration of a suspicion.
+func (m *Machine) suspicionTimeout() time.Duration {
+	least := m.LeastSuspicion * time.Duration(max(log2(uint64(max(m.table.live, 1))), log2(10))) / time.Duration(log2(10))
+	return max(time.Duration(m.SuspicionMult)*m.refutationTime(), least)
+}
+
+// refutationTime returns the time that a refutation takes under bad conditions:
+// the suspicion and the refutation both spread by gossip, in log2(n) rounds
+// together, and refutationRounds more because of packet loss.
+func (m *Machine) refutationTime() time.Duration {
+	round := m.GossipInterval
+	if m.GossipInterval <= 0 || m.GossipFanout <= 0 { // updates spread with probes
+		round = m.ProbeInterval
+	}
+	return round * time.Duration(log2(uint64(max(m.table.live, 2)))+refutationRounds<<16) >> 16
+}
+
+const refutationRounds = 5
+
+// timeout returns Lifeguard's max(Min, Max - (Max-Min)·log(C+1)/log(K+1)). C
+// does not include the first accuser.
+func (s *suspicion) timeout() time.Duration {
+	confirmed := max(len(s.accusers)-1, 0)
+	if confirmed >= s.needed {
+		return s.least
+	}
+	share := log2(uint64(confirmed+1)) * 1000 / log2(uint64(s.needed+1))
+	return max(s.least, s.most-(s.most-s.least)*time.Duration(share)/1000)
+}
+
+// hearsayGrace returns the extra time of a node that only heard of a suspicion:
+// fixed, and a random part of spread. So the accusers declare the failure
+// first, most others receive it by gossip, and only few send a last call.
+func (m *Machine) hearsayGrace(accuser string) (fixed, spread time.Duration) {
+	if accuser == m.cfg.Name {
+		return 0, 0
+	}
+	return m.GossipInterval, m.refutationTime() / 4
+}
+
+// endOf returns the time at which a suspicion is over. A confirmation moves it
+// forward, but leaves time for the response to a last call.
+func (m *Machine) endOf(s *suspicion) time.Duration {
+	end := s.began + s.timeout() + s.grace
+	if s.calledAt != 0 {
+		end = max(end, s.calledAt+m.ProbeTimeout)
+	}
+	return end
+}
+
+// 5. Verdict
+
+// verdictDoubt is a reason not to declare a suspect failed yet. After each, the
+// suspect gets a last call: it is told again, and a relay pings it.
+type verdictDoubt uint8
+
+const (
+	noVerdictDoubt verdictDoubt = iota
+	// congested: responses are late, and many members are suspect. The last
+	// call waits for heldUntil.
+	congested
+	// notCalled: the suspect has had no last call. That is due ProbeTimeout
+	// before the end, so it delays the verdict only if it is late.
+	notCalled
+	// heardNothing: no message has arrived since the last call. A node that is
+	// cut off suspects all members, and would declare all of them failed. It
+	// lasts until a message arrives, or the node gives up all members; see 7.
+	heardNothing
+	// callMissed: the last call or its response may have been lost here: this
+	// process was paused, had no place for the stream, or is still connecting.
+	// At most maxMissedCalls times.
+	callMissed
+	// heardSuspect: the last message came from the suspect, and there is no
+	// other member. It does not hear this node, but it lives. It lasts until
+	// the suspect refutes, admits the suspicion, or is silent.
+	heardSuspect
+	// oneAccuser: no second member has found the suspect silent. A node that
+	// loses most of its packets gets neither acks nor refutations, and would
+	// declare healthy members failed. It lasts until another member confirms.
+	oneAccuser
+)
+
+// maxMissedCalls is the maximum number of last calls that do not count because
+// of callMissed. A process with a small CPU quota is paused in every 100 ms,
+// and could never declare a member failed. That many responses are not all lost
+// in its pauses.
+const maxMissedCalls = 8
+
+// doubtAboutVerdict returns the first reason against a verdict, when the next
+// step of a suspicion is due.
+func (m *Machine) doubtAboutVerdict(s *suspicion) verdictDoubt {
+	switch {
+	case m.now < m.heldUntil(s):
+		return congested
+	case s.calledAt == 0:
+		return notCalled
+	case !m.health.HeardSince(s.calledAt):
+		return heardNothing
+	case s.missedCalls < maxMissedCalls && (m.health.PausedSince(s.calledAt) || s.crowded || m.isConnecting(s.ref)):
+		return callMissed
+	case m.table.peers() == 1 && m.health.LastSender() == s.ref && !s.admitted:
+		return heardSuspect
+	case !s.proven(m.table.live):
+		return oneAccuser
+	}
+	return noVerdictDoubt
+}
+
+// proven reports whether a suspicion has two accusers, or needs only one: there
+// is no other member, or the suspect admits that it is not reached.
+func (s *suspicion) proven(live int) bool {
+	return s.admitted || s.needed == 0 || live <= 2 || s.named() >= 2
+}
+
+const (
+	// manySuspects is the number of suspects from which on a congestion holds
+	// them.
+	manySuspects = 4
+	// It holds a suspicion until that is heldPeriods and heldDelays times its
+	// delay old. Failures have to be found in a cluster that is always
+	// overloaded, too.
+	heldPeriods = 10
+	heldDelays  = 25
+)
+
+// heldUntil returns the time until which a congestion holds a suspicion. The
+// port of a member that is only slow does not refuse connections.
+func (m *Machine) heldUntil(s *suspicion) time.Duration {
+	if len(m.suspicions.heap) < manySuspects || m.table.rows[s.ref].refuses {
+		return 0
+	}
+	until, delay := m.health.Congestion()
+	return min(until, s.began+heldPeriods*m.ProbeInterval+heldDelays*delay)
+}
+
+// lastCallTimeout returns the time from a last call to the next attempt at a
+// verdict. It grows with the doubts that may last, so that last calls do not
+// flood the network.
+func (m *Machine) lastCallTimeout(s *suspicion) time.Duration {
+	timeout := m.ProbeTimeout << min(s.unproven, maxUnproven)
+	if m.fewAccusers() {
+		timeout = m.ProbeTimeout << min(s.unproven, 1)
+	}
+	if m.health.Deaf() {
+		return m.health.Scale(timeout)
+	}
+	return timeout
+}
+
+// maxUnproven is the number of times that oneAccuser doubles lastCallTimeout.
+const maxUnproven = 4
+
+// fewAccusers reports whether so few members can be a second accuser that this
+// node need not save on its requests to them.
+func (m *Machine) fewAccusers() bool {
+	return len(m.suspicions.heap) > 1 && m.table.peers()-len(m.suspicions.heap) <= 3
+}
+
+// 6. Reports
+
+// doubtsFailure reports whether the verdict of another node about a live member
+// only begins a suspicion here. After a partition, each half has declared the
+// other one failed. If both believed that when they meet again, all members
+// would be failed.
+func (m *Machine) doubtsFailure(ref wire.Ref, u *wire.Update, fromList bool) bool {
+	return u.State == wire.Failed && protocol.Live(m.table.rows[ref].state) && (fromList || m.crossedCut(ref, u))
+}
+
+// cutPeriods is the number of periods for which the verdicts of a member that
+// has returned may be from the time in which it was cut off.
+const cutPeriods = 5
+
+// crossedCut reports whether a verdict in gossip may come from the other side
+// of a cut. If that lasted about as long as a suspicion, the other side has
+// reached verdicts while this one only suspects their accusers.
+func (m *Machine) crossedCut(ref wire.Ref, u *wire.Update) bool {
+	since := m.now - cutPeriods*m.ProbeInterval
+	if m.table.failedSince(u.From, since) {
+		return true
+	}
+	if s := m.suspicions.of(ref); s != nil && m.now-s.began >= s.least/2 {
+		return false // the member has had time to refute on this side, too
+	}
+	return m.table.missedSince(u.From, since) || m.in.sender != u.Name && m.table.missedSince(m.in.sender, since)
+}
+
+// doubtsDeparture reports whether the update that a member has left only begins
+// a suspicion, which ends with Left. If the transport identifies senders, no
+// member may remove another one by saying that it has left.
+func (m *Machine) doubtsDeparture(u *wire.Update) bool {
+	return m.cfg.Identified && u.State == wire.Left && u.Name != m.in.sender
+}
+
+// doubtsEnd reports whether the end of a process that a watch has proved is
+// ignored. An isolated node may be behind a firewall that refuses everything.
+func (m *Machine) doubtsEnd() bool { return m.health.Isolated() }
+
+// 7. Isolation
+
+const (
+	// isolationPeriods is the number of periods without any message after which
+	// a node with live members is isolated. Each member sends a probe in each
+	// period, so this is no coincidence.
+	isolationPeriods = 5
+	// refusedPeriods replaces it if the ports of all refuse connections.
+	refusedPeriods = 2
+	// solitudePeriods is the number of periods without any message after which
+	// an isolated node declares all members failed, to its own users.
+	solitudePeriods = 30
+	// refusalPings is the number of pings after a refused stream, for all
+	// members together.
+	refusalPings = 6
+)
+
+// isCutOff reports whether this node is isolated.
+func (m *Machine) isCutOff() bool {
+	return m.table.peers() > 0 && (m.solitude.alone || m.silentTooLong() || m.refusedTooLong())
+}
+
+// silentTooLong reports whether the silence means isolation. If few members all
+// probe slowly, none may have sent anything. So a slow node first needs a probe
+// without a response.
+func (m *Machine) silentTooLong() bool {
+	unasked := m.health.Score() > 0 && m.table.peers() <= 2 && m.probes.periodic.began <= m.health.LastHeard()
+	return m.health.Silence() > isolationPeriods*m.ProbeInterval && !unasked
+}
+
+// refusedTooLong reports whether the ports of all members refuse connections,
+// and no message has arrived for a while. With a LoneTime, pauses of this
+// process count too: its packets wait in the socket, and a refusal is newer
+// than they are.
+func (m *Machine) refusedTooLong() bool {
+	if m.LoneTime > 0 {
+		return m.now-m.health.LastHeard() >= m.LoneTime && m.table.allRefuse()
+	}
+	return m.health.Silence() > refusedPeriods*m.ProbeInterval && m.table.allRefuse()
+}
+
+// refusalCounts reports whether a refused stream is a sign that the process of
+// a member has ended. If its streams are blocked, its host always refuses them.
+func (m *Machine) refusalCounts(ref wire.Ref) bool {
+	return !m.table.rows[ref].flags.has(streamsBlocked)
+}
+
+// pingsAfterRefusal returns the number of further pings for a member whose port
+// has refused a stream. A firewall that rejects TCP looks the same. With one
+// other member, the loss of two or three packets would then isolate this node
+// and declare that member failed.
+func (m *Machine) pingsAfterRefusal(ref wire.Ref) int {
+	if m.health.Isolated() || m.cfg.OneWay || !m.table.peer(ref) {
+		return 0
+	}
+	return refusalPings / m.table.peers()
+}
+
+// isAlone reports whether an isolated node gives up all members, and why. It
+// need not wait if all their ports refuse connections: then it is more likely
+// that the processes have ended than that a firewall rejects everything. The
+// time in which it could not send does not count.
+func (m *Machine) isAlone() (protocol.Reason, bool) {
+	if m.table.allRefuse() {
+		return protocol.PortClosed, true
+	}
+	wait := solitudePeriods * m.ProbeInterval
+	if m.LoneTime > 0 && m.table.peers() <= 2 {
+		wait = m.LoneTime
+	}
+	return protocol.Expired, m.health.Unanswered() >= wait
+}

@@ -148,7 +148,7 @@ func (m *Machine) setState(ref wire.Ref, u *wire.Update, reason protocol.Reason,
 // reportChange tells the users of this node that the row of a member has changed. before is
 // what it was. While the users see a state of their own, they do not see that of the row.
 func (m *Machine) reportChange(ref wire.Ref, before wire.Member, reason protocol.Reason, by string) {
-	r, after := &m.table.rows[ref], m.table.member(ref)
+	r, after := m.table.rows[ref], m.table.member(ref)
 	shown := after
 	if r.private != 0 {
 		before.State = r.private
@@ -166,7 +166,7 @@ func (m *Machine) reportChange(ref wire.Ref, before wire.Member, reason protocol
 		m.tellVerdict(ref, before.Incarnation)
 	}
 	m.out.event(Event{
-		Kind: Changed, Before: before, After: shown, Reason: explain(&before, &after, reason), By: by, Private: r.private != 0,
+		Kind: Changed, Before: before, After: shown, Reason: explain(&before, &after, reason), By: by, Private: m.table.rows[ref].private != 0,
 	})
 }
 

@@ -141,7 +141,7 @@ func (m *Machine) Leave(now time.Duration) {
 		return
 	}
 	m.probes.stop()
-	m.outage = outage{}
+	m.outage.end()
 	m.suspicions.clear()
 	m.reconnects.stop()
 	m.antiEntropy.stop()

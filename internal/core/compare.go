@@ -295,11 +295,3 @@ func (a *antiEntropy) receiveRows(msg *wire.Message) bool {
 	}
 	return true
 }
-
-// postponeComparison schedules a sync soon, with any member.
-func (a *antiEntropy) postponeComparison() {
-	a.stats.Deferred++
-	if a.nextSync != noDeadline {
-		a.nextSync = min(a.nextSync, a.now+a.ProbeInterval+a.jitter(a.ProbeInterval))
-	}
-}

@@ -74,8 +74,8 @@ func startOf(salt uint32) uint64 { return mix(uint64(salt)) }
 // bucketSums returns the sum of the hashes of the rows in each bucket.
 func (a *antiEntropy) bucketSums(salt uint32, buckets int) (sums [maxBuckets]uint64) {
 	start := startOf(salt)
-	for i := range a.table.rows {
-		if r := &a.table.rows[i]; r.identity != nil && a.isCompared(wire.Ref(i)) {
+	for i, r := range a.table.rows {
+		if r.identity != nil && a.isCompared(wire.Ref(i)) {
 			name, whole := r.hashes(start)
 			sums[int(name)&(buckets-1)] += whole
 		}
@@ -153,8 +153,7 @@ func (a *antiEntropy) countRows(s *selection) (counts [maxBuckets]int32, rows in
 		return counts, rows
 	}
 	start := startOf(s.salt)
-	for i := range a.table.rows {
-		r := &a.table.rows[i]
+	for i, r := range a.table.rows {
 		if r.identity == nil || !a.isCompared(wire.Ref(i)) {
 			continue
 		}
@@ -192,8 +191,7 @@ func (a *antiEntropy) selectionPayload(s *selection, rows int) []byte {
 	payload = append(payload, byte(bits.TrailingZeros(uint(s.buckets))))
 	payload = append(payload, s.bitmap...)
 	start := startOf(s.salt)
-	for i := range a.table.rows {
-		r := &a.table.rows[i]
+	for i, r := range a.table.rows {
 		if r.identity == nil || !a.isCompared(wire.Ref(i)) {
 			continue
 		}
@@ -242,8 +240,7 @@ func (a *antiEntropy) findFingerprint(value uint32) (i int, found bool) {
 func (a *antiEntropy) matchRows(s *selection) {
 	a.readFingerprints(s.fingerprints)
 	start := startOf(s.salt)
-	for i := range a.table.rows {
-		r := &a.table.rows[i]
+	for i, r := range a.table.rows {
 		if r.identity == nil {
 			continue
 		}
@@ -287,8 +284,7 @@ func (a *antiEntropy) listRequested(salt uint32, prints []byte) bool {
 	}
 	a.readFingerprints(prints)
 	start := startOf(salt)
-	for i := range a.table.rows {
-		r := &a.table.rows[i]
+	for i, r := range a.table.rows {
 		if r.identity == nil {
 			continue
 		}

@@ -36,7 +36,7 @@ func (m *Machine) probePeriod() time.Duration { return m.health.Patience(m.Probe
 // pause of either process from counting as a timeout.
 func (m *Machine) directTimeout(ref wire.Ref) time.Duration {
 	timeout := m.ProbeTimeout
-	if r := &m.table.rows[ref]; r.roundTrip != 0 {
+	if r := m.table.rows[ref]; r.roundTrip != 0 {
 		usual := time.Duration(r.roundTrip+4*r.deviation) * time.Microsecond
 		timeout = min(timeout, max(timeout/minTimeoutShare, 2*usual))
 	}

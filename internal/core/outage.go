@@ -44,6 +44,9 @@ func (m *Machine) inOutage() bool {
 // noteRefusal records that a port has begun to refuse connections.
 func (o *outage) noteRefusal() { o.refused = true }
 
+// end forgets all signs of an outage.
+func (o *outage) end() { *o = outage{} }
+
 // noteSilence notes a failed probe with silent relays as a sign of an outage.
 func (m *Machine) noteSilence(p *probe, missed int) {
 	if missed > 0 && (missed == p.asked || m.now < m.outage.until && 2*missed >= p.asked) {

@@ -44,7 +44,7 @@ func (m *Machine) RoundTrip(name string) (smoothed, deviation time.Duration, ok 
 	if !ok || m.table.rows[ref].roundTrip == 0 {
 		return 0, 0, false
 	}
-	r := &m.table.rows[ref]
+	r := m.table.rows[ref]
 	return time.Duration(r.roundTrip) * time.Microsecond, time.Duration(r.deviation) * time.Microsecond, true
 }
 

@@ -47,8 +47,7 @@ func (m *Machine) receiveAddressCheck(from Path, msg *wire.Message) {
 		nack.Seq, nack.Target, nack.Payload = msg.Seq, r.target, []byte(from.Addr)
 		r.nacked, r.streamed = true, true
 	}
-	m.relays.pending = append(m.relays.pending, r)
-	m.relays.settle()
+	m.relays.add(r)
 }
 
 // maxStreamChecks is the number of pending address checks over streams. Their pings

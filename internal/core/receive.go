@@ -185,6 +185,6 @@ func (m *Machine) accusationOf(s *wire.Sender) (wire.Ref, bool) {
 	if !ok {
 		return 0, false
 	}
-	r := &m.table.rows[ref]
+	r := m.table.rows[ref]
 	return ref, r.state != wire.Alive || r.identity.Epoch > s.Epoch
 }

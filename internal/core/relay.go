@@ -38,6 +38,11 @@ func (r *relays) deadline() time.Duration {
 	return r.next
 }
 
+func (r *relays) add(p relay) {
+	r.pending = append(r.pending, p)
+	r.settle()
+}
+
 func (r *relays) settle() {
 	r.next = noDeadline
 	for i := range r.pending {
@@ -74,8 +79,7 @@ func (m *Machine) receivePingReq(from Path, msg *wire.Message) {
 		// arrives in that time.
 		endAt: m.now + 2*m.ProbeInterval,
 	}
-	m.relays.pending = append(m.relays.pending, r)
-	m.relays.settle()
+	m.relays.add(r)
 	m.stats.Relayed++
 	m.ping(ref, r.seq)
 }

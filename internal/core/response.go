@@ -56,7 +56,7 @@ func (m *Machine) ackProbe(from Path, msg *wire.Message) bool {
 		} else {
 			delete(m.witnesses, p.ref)
 			if !p.repeated { // otherwise it is unknown to which ping the ack responds
-				m.table.rows[p.ref].observe(m.now - p.began)
+				m.table.observe(p.ref, m.now-p.began)
 				m.messages.reportPing(p.ref, m.now-p.began, msg.Payload)
 			}
 		}

@@ -59,9 +59,9 @@ func (r *row) sameIdentity(u *wire.Update) bool {
 	return r.identity.Epoch == u.Epoch && r.identity.Addr == u.Addr && r.identity.Meta == u.Meta && r.identity.Token == u.Token
 }
 
-// observe records the round-trip time of a direct probe in a smoothed time and
-// its mean deviation, as in TCP (RFC 6298). Each probe has its own Seq, so a
-// response cannot be counted for another one.
+// observe adds a sample to the smoothed round-trip time and its mean deviation,
+// as in TCP (RFC 6298). Each probe has its own Seq, so a response cannot be
+// counted for another one.
 func (r *row) observe(d time.Duration) {
 	sample := uint32(min(max(d/time.Microsecond, 1), 1<<30))
 	if r.roundTrip == 0 {

@@ -108,7 +108,7 @@ func (m *Machine) leaveSolitude(silence time.Duration) {
 		m.solitude.outdated, m.solitude.refused = silence > m.ForgetAfter, false
 		known := m.table.rows[m.health.LastSender()].private != 0 // a new process says nothing about the others
 		for ref := range m.table.refs() {
-			switch r := &m.table.rows[ref]; {
+			switch r := m.table.rows[ref]; {
 			case r.private == 0:
 			case r.refuses || !known:
 				m.solitude.refused, m.solitude.endAt = true, m.now

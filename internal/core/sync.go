@@ -193,3 +193,11 @@ func (a *antiEntropy) addRows(msg *wire.Message, stream bool) bool {
 // maxMisfits is the number of rows that find no space, after which a packet counts
 // as full.
 const maxMisfits = 16
+
+// postponeComparison schedules a sync soon, with any member.
+func (a *antiEntropy) postponeComparison() {
+	a.stats.Deferred++
+	if a.nextSync != noDeadline {
+		a.nextSync = min(a.nextSync, a.now+a.ProbeInterval+a.jitter(a.ProbeInterval))
+	}
+}

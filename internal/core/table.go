@@ -247,6 +247,9 @@ func (t *table) setPrivate(ref wire.Ref, s wire.State) {
 // setRefuses records whether the port of a member refuses connections.
 func (t *table) setRefuses(ref wire.Ref, refuses bool) { t.rows[ref].refuses = refuses }
 
+// observe records the round-trip time of a direct probe of a member.
+func (t *table) observe(ref wire.Ref, d time.Duration) { t.rows[ref].observe(d) }
+
 // setBlocked records whether a member's streams or packets are blocked, and
 // reports whether that is a change.
 func (t *table) setBlocked(ref wire.Ref, path flags, blocked bool) bool {

@@ -1,0 +1,209 @@
+package swim_test
+
+import (
+	"fmt"
+	"go/ast"
+	"go/importer"
+	"go/parser"
+	"go/token"
+	"go/types"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// owners are the types of internal/core whose fields only their own methods
+// change.
+var owners = []string{"table", "outbox", "gossip", "messages", "antiEntropy", "refutation", "departure"}
+
+func TestEachStateOfTheCoreHasOneOwner(t *testing.T) {
+	for _, problem := range checkOwners(t, "") {
+		t.Error(problem)
+	}
+}
+
+func TestOwnerRulesCatch(t *testing.T) {
+	for bug, want := range map[string]string{
+		"type part struct{ m *Machine }":                           "names the Machine",
+		"func (g *gossip) f() { _ = g.detector.(*Machine) }":       "names the Machine",
+		"func (m *Machine) f() { m.table.rows[1].refuses = true }": "changes a field of table",
+		"func (m *Machine) f() { m.refutation.probation.delay++ }": "changes a field of refutation",
+		"func (m *Machine) f() { _ = &m.table.rows[1] }":           "changes a field of table",
+		"func (m *Machine) f(s *suspicion) { s.unproven++ }":       "doubt.go: f changes",
+		"func (m *Machine) f() { m.health.NoteSlow() }":            "doubt.go: f changes",
+		"func (m *Machine) f() { _ = m.jitter(1) }":                "doubt.go: f changes",
+	} {
+		if got := strings.Join(checkOwners(t, bug), "\n"); !strings.Contains(got, want) {
+			t.Errorf("%s: got %q, want %q", bug, got, want)
+		}
+	}
+}
+
+// checkOwners returns the violations of three rules in internal/core, with extra
+// as a further part of doubt.go: no part can reach the Machine, only an owner
+// changes its fields, and the functions in doubt.go change nothing.
+func checkOwners(t *testing.T, extra string) (problems []string) {
+	src := &sources{t: t, extra: extra, fset: token.NewFileSet(), packages: map[string]*types.Package{}, bodies: map[types.Object]*ast.FuncDecl{}}
+	src.Types, src.Selections = map[ast.Expr]types.TypeAndValue{}, map[*ast.SelectorExpr]*types.Selection{}
+	src.Defs, src.Uses = map[*ast.Ident]types.Object{}, map[*ast.Ident]types.Object{}
+	core, _ := src.Import(module + "/internal/core")
+	report := func(at ast.Node, format string, args ...any) {
+		problems = append(problems, filepath.Base(src.fset.File(at.Pos()).Name())+": "+fmt.Sprintf(format, args...))
+	}
+	for _, decl := range src.core {
+		fn, _ := decl.(*ast.FuncDecl)
+		receiver := src.receiverOf(fn)
+		ast.Inspect(decl, func(n ast.Node) bool {
+			id, _ := n.(*ast.Ident)
+			if src.Uses[id] == core.Scope().Lookup("Machine") && receiver != "Machine" {
+				report(n, "line %d names the Machine; give the part a small interface", src.fset.Position(n.Pos()).Line)
+			}
+			for _, target := range src.targets(n) {
+				if owner := src.ownerOf(target); owner != "" && owner != receiver {
+					report(n, "line %d changes a field of %s; give %[2]s a method", src.fset.Position(n.Pos()).Line, owner)
+				}
+			}
+			return true
+		})
+		if fn != nil && filepath.Base(src.fset.File(fn.Pos()).Name()) == "doubt.go" && src.changes(fn, map[*ast.FuncDecl]bool{}) {
+			report(fn, "%s changes something; return an answer, and let the caller act", fn.Name)
+		}
+	}
+	return problems
+}
+
+// sources holds packages of this module with their types.
+type sources struct {
+	types.Info
+	t        *testing.T
+	extra    string
+	fset     *token.FileSet
+	packages map[string]*types.Package
+	bodies   map[types.Object]*ast.FuncDecl
+	core     []ast.Decl
+}
+
+var standard = importer.Default()
+
+func (s *sources) Import(path string) (*types.Package, error) {
+	dir, ours := strings.CutPrefix(path, module+"/")
+	if !ours {
+		return standard.Import(path)
+	}
+	if pkg := s.packages[path]; pkg != nil {
+		return pkg, nil
+	}
+	var files []*ast.File
+	parse := func(name string, text any) {
+		file, err := parser.ParseFile(s.fset, name, text, 0)
+		if err != nil {
+			s.t.Fatal(err)
+		}
+		files = append(files, file)
+	}
+	for _, name := range goFiles(s.t, dir) {
+		parse(name, nil)
+	}
+	if dir == "internal/core" {
+		parse("extra/doubt.go", "package core\n"+s.extra)
+	}
+	pkg, err := (&types.Config{Importer: s}).Check(path, s.fset, files, &s.Info)
+	if err != nil {
+		s.t.Fatal(err)
+	}
+	for _, file := range files {
+		for _, decl := range file.Decls {
+			if fn, ok := decl.(*ast.FuncDecl); ok {
+				s.bodies[s.Defs[fn.Name]] = fn
+			}
+			if dir == "internal/core" {
+				s.core = append(s.core, decl)
+			}
+		}
+	}
+	s.packages[path] = pkg
+	return pkg, nil
+}
+
+// receiverOf returns the type that a function is a method or the constructor of.
+func (s *sources) receiverOf(fn *ast.FuncDecl) string {
+	switch {
+	case fn == nil:
+	case fn.Recv != nil:
+		return typeName(s.TypeOf(fn.Recv.List[0].Type))
+	case strings.HasPrefix(strings.ToLower(fn.Name.Name), "new") && fn.Type.Results != nil:
+		return typeName(s.TypeOf(fn.Type.Results.List[0].Type))
+	}
+	return ""
+}
+
+// targets returns the expressions that a node changes, or takes the address of.
+func (s *sources) targets(n ast.Node) []ast.Expr {
+	switch n := n.(type) {
+	case *ast.AssignStmt:
+		return n.Lhs
+	case *ast.IncDecStmt:
+		return []ast.Expr{n.X}
+	case *ast.UnaryExpr:
+		if n.Op == token.AND {
+			return []ast.Expr{n.X}
+		}
+	case *ast.CallExpr:
+		if id, ok := n.Fun.(*ast.Ident); ok && slices.Contains([]string{"delete", "clear", "copy"}, id.Name) {
+			return []ast.Expr{&ast.StarExpr{X: n.Args[0]}}
+		}
+	}
+	return nil
+}
+
+// ownerOf returns the owner whose field an expression is part of, or "".
+func (s *sources) ownerOf(e ast.Expr) string {
+	switch e := e.(type) {
+	case *ast.StarExpr:
+		return s.ownerOf(e.X)
+	case *ast.IndexExpr:
+		return s.ownerOf(e.X)
+	case *ast.SelectorExpr:
+		if name := typeName(s.TypeOf(e.X)); slices.Contains(owners, name) {
+			return name
+		}
+		return s.ownerOf(e.X)
+	}
+	return ""
+}
+
+// changes reports whether a function may change more than its own variables.
+func (s *sources) changes(fn *ast.FuncDecl, seen map[*ast.FuncDecl]bool) (found bool) {
+	if seen[fn] {
+		return false
+	}
+	seen[fn] = true
+	ast.Inspect(fn.Body, func(n ast.Node) bool {
+		if _, isAddress := n.(*ast.UnaryExpr); !isAddress {
+			for _, target := range s.targets(n) {
+				_, isVariable := target.(*ast.Ident)
+				found = found || !isVariable
+			}
+		}
+		if id, ok := n.(*ast.Ident); ok {
+			if callee, ok := s.Uses[id].(*types.Func); ok && s.bodies[callee] != nil {
+				found = found || s.changes(s.bodies[callee], seen)
+			} else if ok { // of an interface or of the standard library
+				found = found || callee.Pkg() == nil || callee.Pkg().Path() != "math/bits"
+			}
+		}
+		return !found
+	})
+	return found
+}
+
+func typeName(t types.Type) string {
+	if p, ok := t.(*types.Pointer); ok {
+		t = p.Elem()
+	}
+	if named, ok := t.(*types.Named); ok {
+		return named.Obj().Name()
+	}
+	return ""
+}

@@ -89,7 +89,7 @@ func (n *Node) findAddress() {
 			}
 		})
 	}()
-	addr = n.cfg.Transport.Addr()
+	addr = n.layers.transport.Addr()
 }
 
 // addressCheck is the check whether other members reach this node at the address

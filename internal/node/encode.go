@@ -35,12 +35,12 @@ func (n *Node) encode(buf []byte, m *wire.Message, compressed bool, limit int) (
 // decode opens, decompresses and decodes a packet or frame with a message of up
 // to limit bytes. A failure is counted.
 func (n *Node) decode(in *inbound, packet []byte, from string, limit int) error {
-	plain, err := n.cfg.Envelope.Open(in.plain[:0], packet)
+	plain, err := n.layers.envelope.Open(in.plain[:0], packet)
 	in.bytes = len(plain)
 	if err != nil {
 		n.refusals.note(sourceOf(&in.from, from), n.counters.countRejected(err))
 	} else {
-		if n.cfg.Envelope.Sealed() {
+		if n.layers.envelope.Sealed() {
 			in.plain = plain // reuse the buffer
 		}
 		if plain, err = n.compressor.Decompress(&in.room, plain, limit); err == nil {
@@ -84,7 +84,7 @@ func (n *Node) encodeFrame(ctx context.Context, m *wire.Message) ([]byte, error)
 	}
 	defer n.endCoding()
 	data, err := n.encode(make([]byte, 0, n.cfg.Codec.Size(m)), m, n.cfg.CompressStreams, n.cfg.MaxStreamBytes)
-	if err == nil && len(data)+n.cfg.Envelope.Overhead() > n.cfg.MaxStreamBytes {
+	if err == nil && len(data)+n.layers.envelope.Overhead() > n.cfg.MaxStreamBytes {
 		err = fmt.Errorf("swim: a %s of %d bytes exceeds Limits.StreamBytes (%d); increase it on all nodes",
 			protocol.KindName(m.Kind), len(data), n.cfg.MaxStreamBytes)
 	}

@@ -49,7 +49,7 @@ func newGuestTiming(p *core.Params, pace guest.Pace) guestTiming {
 // checkMember returns to the timing of the other protocol at once if a live
 // member is no swim node.
 func (n *Node) checkMember(m *wire.Member) {
-	if protocol.Live(m.State) && m.Name != n.directory.self && n.guest.Foreign(m) {
+	if protocol.Live(m.State) && m.Name != n.directory.self && n.layers.guest.Foreign(m) {
 		n.keepTheirTiming("member", m.Name)
 	}
 }
@@ -66,7 +66,7 @@ func (n *Node) keepTheirTiming(because ...any) {
 // the other protocol can take the name of a swim node.
 func (n *Node) checkTiming() {
 	t, now := &n.timing, n.now()
-	if n.guest == nil || now < t.checkAt {
+	if n.layers.guest == nil || now < t.checkAt {
 		return
 	}
 	period := n.cfg.Machine.ProbeInterval
@@ -78,7 +78,7 @@ func (n *Node) checkTiming() {
 	if members < 2 {
 		t.aloneAt = now
 	}
-	switch quiet := n.guest.Quiet(); {
+	switch quiet := n.layers.guest.Quiet(); {
 	case t.isOwn && quiet < quietPeriods/2*period: // half, as others may have seen the last one a little longer
 		n.keepTheirTiming("source", "other swim nodes")
 	case !t.isOwn && min(quiet, now-t.aloneAt) >= quietPeriods*period:

@@ -94,7 +94,7 @@ func nextBatch(results <-chan lookedUp, pending int) []lookedUp {
 // lookUpSeed returns the addresses of a seed. A host name takes one of the places
 // meanwhile.
 func (n *Node) lookUpSeed(ctx context.Context, text string, places chan struct{}) ([]string, error) {
-	if !isIPPort(n.cfg.Transport.Addr()) {
+	if !isIPPort(n.layers.transport.Addr()) {
 		return []string{text}, nil
 	}
 	if err := CheckSeed(text); err != nil {
@@ -113,7 +113,7 @@ func (n *Node) lookUpSeed(ctx context.Context, text string, places chan struct{}
 
 // isOwn reports whether a packet to addr would come to this node.
 func (n *Node) isOwn(addr string) bool {
-	bound := n.cfg.Transport.Addr()
+	bound := n.layers.transport.Addr()
 	if addr == n.directory.local().Addr || addr == bound {
 		return true
 	}

@@ -163,10 +163,10 @@ func (n *Node) writePackets(waiting <-chan *outbound) {
 
 // write seals a packet in buf, sends it, and returns the buffer.
 func (n *Node) write(buf []byte, out *outbound) ([]byte, error) {
-	packet, err := n.cfg.Envelope.Seal(buf, out.data)
+	packet, err := n.layers.envelope.Seal(buf, out.data)
 	if err != nil {
 		n.counters.EncodeErrors.Add(1)
-	} else if err = n.cfg.Transport.WritePacket(packet, out.to); err == nil {
+	} else if err = n.layers.transport.WritePacket(packet, out.to); err == nil {
 		n.counters.PacketsOut.Add(1)
 		n.counters.PacketBytesOut.Add(uint64(len(packet)))
 		return packet, nil

@@ -35,14 +35,11 @@ type rateLimits struct {
 	news     *ratelimit.Limiter // updates for Config.Admit, of all members
 	logs     *ratelimit.Limiter // log records about packets of unknown sources
 	released time.Duration      // when release last looked
-	// byHost reports that members are recognized by their hosts, since
-	// their packets do not come from the port that they announce.
-	byHost bool
 }
 
 // newRateLimits derives all limits from three rates. Each has a burst, the
 // amount that may come at once after a pause.
-func newRateLimits(r Rates, t Transport) rateLimits {
+func newRateLimits(r Rates) rateLimits {
 	none := ratelimit.Rate{PerSecond: -1}
 	limit := func(perSecond int, share float64, burst int) ratelimit.Rate {
 		if perSecond < 0 {
@@ -54,7 +51,6 @@ func newRateLimits(r Rates, t Transport) rateLimits {
 	limiter := func(source, total ratelimit.Rate) *ratelimit.Limiter {
 		return ratelimit.New(ratelimit.Limits{Source: source, Total: total, Cells: limiterCells})
 	}
-	c, ok := t.(interface{ FromAnyPort() bool })
 	return rateLimits{
 		members: limiter(limit(r.Member, 1, 2), none),
 		unknown: ratelimit.New(ratelimit.Limits{Source: limit(r.Source, 1, 4), Total: limit(r.Source, 10, 2)}),
@@ -67,7 +63,6 @@ func newRateLimits(r Rates, t Transport) rateLimits {
 		messages: limiter(limit(r.Member, 1, 1), none),
 		news:     limiter(none, limit(r.Source, 1, 4)),
 		logs:     limiter(none, ratelimit.Rate{PerSecond: 1, Burst: 10}),
-		byHost:   ok && c.FromAnyPort(),
 	}
 }
 

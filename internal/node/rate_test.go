@@ -38,16 +38,16 @@ func TestKnownSources(t *testing.T) {
 }
 
 func TestSourcesOverConnectionsAreHosts(t *testing.T) {
-	if g := newRateLimits(Rates{}, struct{ Transport }{new(transport.TCP)}); g.byHost {
+	if readLayers(struct{ Transport }{new(transport.TCP)}, nil, "").anyPort {
 		t.Error("a wrapper that hides what it wraps is by host")
 	}
-	g := newRateLimits(Rates{}, struct{ *transport.TCP }{new(transport.TCP)})
+	l := readLayers(struct{ *transport.TCP }{new(transport.TCP)}, nil, "")
 	for addr, want := range map[string]string{"10.0.0.1:7946": "10.0.0.1", "[::1]:80": "[::1]", "node": "node"} {
 		if got := hostOf(addr); got != want {
 			t.Errorf("%s is %q, want %q", addr, got, want)
 		}
 	}
-	k := newMemberAddrs(g.byHost)
+	k := newMemberAddrs(l.anyPort)
 	k.change(new(Member), &Member{Addr: "10.0.0.1:7946", State: Alive})
 	if !k.has("10.0.0.1:51234") || k.has("10.0.0.2:7946") {
 		t.Errorf("known are %v", k.addrs)
@@ -55,8 +55,8 @@ func TestSourcesOverConnectionsAreHosts(t *testing.T) {
 }
 
 func TestMembersOfOneNetworkAreLimitedApart(t *testing.T) {
-	g := newRateLimits(Rates{Member: 1, Source: 1, Stream: 1}, struct{ *transport.TCP }{new(transport.TCP)})
-	k := newMemberAddrs(g.byHost)
+	g := newRateLimits(Rates{Member: 1, Source: 1, Stream: 1})
+	k := newMemberAddrs(true)
 	k.change(new(Member), &Member{Addr: "[fd00::1]:7946", State: Alive})
 	k.change(new(Member), &Member{Addr: "[fd00::2]:7946", State: Alive})
 	allow := func(from string) bool { return g.allowPacket(time.Second, k.account(from)) }

@@ -24,7 +24,7 @@ func (n *Node) recognize(ctx context.Context, s seed, dialTime time.Duration) er
 	if s.member == "" {
 		return nil
 	}
-	if n.guest != nil { // responses have no name there, but only its target responds to a ping
+	if n.layers.guest != nil { // responses have no name there, but only its target responds to a ping
 		_, err := n.askWithin(ctx, dialTime, s.addr, &wire.Message{Kind: protocol.Ping, Sender: n.sender(), Target: s.member})
 		return err
 	}
@@ -40,7 +40,7 @@ func (n *Node) recognize(ctx context.Context, s seed, dialTime time.Duration) er
 func (n *Node) nameAt(ctx context.Context, addr string, dialTime time.Duration) (string, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	answers, streaming, problem := make(chan answer, knocks+1), n.streams != nil, errUnanswered
+	answers, streaming, problem := make(chan answer, knocks+1), n.layers.streams != nil, errUnanswered
 	timer := newStoppedTimer()
 	defer timer.Stop()
 	if streaming {

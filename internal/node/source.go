@@ -129,7 +129,7 @@ func (n *Node) proveSource(in *inbound) {
 	if !ok || !protocol.Live(m.State) || sender == n.directory.self || from.Identity != "" && from.Identity != sender {
 		return
 	}
-	plain, _ := n.cfg.Envelope.Plain()
+	plain, _ := n.layers.envelope.Plain()
 	_, _, responds := n.machine.RoundTrip(sender)
 	if !plain || from.Identity != "" || responds && hostOf(m.Addr) == hostOf(from.Addr) {
 		n.directory.addrs.prove(strings.Clone(from.Addr), m.Addr)

@@ -4,6 +4,8 @@ import (
 	"net"
 	"net/netip"
 	"slices"
+
+	"github.com/swim-go/swim/internal/netaddr"
 )
 
 // lobby has the incoming connections that are of no use yet: those without a
@@ -29,20 +31,9 @@ func newLobby(limit, perHost int) lobby {
 	return lobby{limit: limit, perHost: perHost, hosts: make(map[netip.Addr]int), networks: make(map[netip.Addr]int)}
 }
 
-// networkOf returns the key under which the connections of a host are compared
-// with those of others: the address, or the /64 network of an IPv6 address. A
-// machine usually has a whole /64 network to choose its addresses from.
-func networkOf(host netip.Addr) netip.Addr {
-	if host.Is4() || host.Is4In6() {
-		return host.Unmap()
-	}
-	p, _ := host.Prefix(64)
-	return p.Addr()
-}
-
 // enter adds a connection, and closes another one if a limit is reached.
 func (l *lobby) enter(raw *net.TCPConn, host netip.Addr) *newcomer {
-	n := &newcomer{raw: raw, host: host, network: networkOf(host), replaced: make(chan struct{})}
+	n := &newcomer{raw: raw, host: host, network: netaddr.Mask(host), replaced: make(chan struct{})}
 	if crowded := l.hosts[host] >= l.perHost; crowded || len(l.newcomers) >= l.limit {
 		v := l.slowest(func(other *newcomer) bool { return !crowded || other.host == host })
 		close(v.replaced)

@@ -6,6 +6,8 @@ import (
 	"net/netip"
 	"sync"
 	"time"
+
+	"github.com/swim-go/swim/internal/netaddr"
 )
 
 // errShed: a connection was closed to make room for another.
@@ -109,7 +111,7 @@ func (p *pool) accept(s *session, now time.Duration) bool {
 //
 // Out of these, it selects one of the network with the most.
 func (p *pool) shedAccepted(host netip.Addr, now time.Duration) bool {
-	crowded, share := p.incoming.crowded(host), p.incoming.networks[networkOf(host)]+1
+	crowded, share := p.incoming.crowded(host), p.incoming.networks[netaddr.Mask(host)]+1
 	var victim *session
 	var most int
 	var before time.Duration
@@ -117,7 +119,7 @@ func (p *pool) shedAccepted(host netip.Addr, now time.Duration) bool {
 		if crowded && addr.Addr() != host {
 			continue
 		}
-		n := p.incoming.networks[networkOf(addr.Addr())]
+		n := p.incoming.networks[netaddr.Mask(addr.Addr())]
 		if n < most {
 			continue
 		}

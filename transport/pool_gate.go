@@ -1,6 +1,10 @@
 package transport
 
-import "net/netip"
+import (
+	"net/netip"
+
+	"github.com/swim-go/swim/internal/netaddr"
+)
 
 // gate limits the number of connections, in total and for each host, and counts
 // those of each network. It needs a lock.
@@ -23,7 +27,7 @@ func (g *gate) enter(host netip.Addr) bool {
 	}
 	g.n++
 	g.hosts[host]++
-	g.networks[networkOf(host)]++
+	g.networks[netaddr.Mask(host)]++
 	return true
 }
 
@@ -33,5 +37,5 @@ func (g *gate) crowded(host netip.Addr) bool { return g.hosts[host] >= g.perHost
 func (g *gate) leave(host netip.Addr) {
 	g.n--
 	countDown(g.hosts, host)
-	countDown(g.networks, networkOf(host))
+	countDown(g.networks, netaddr.Mask(host))
 }

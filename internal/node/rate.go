@@ -1,10 +1,9 @@
 package node
 
 import (
-	"net/netip"
-	"strings"
 	"time"
 
+	"github.com/swim-go/swim/internal/netaddr"
 	"github.com/swim-go/swim/internal/ratelimit"
 )
 
@@ -95,7 +94,7 @@ func (r *rateLimits) allowPacket(now time.Duration, a account) bool {
 // start on one host, or behind one address translator.
 func (r *rateLimits) allowStream(now time.Duration, from string, member bool) bool {
 	if member {
-		return r.memberStreams.Allow(now, hostOf(from))
+		return r.memberStreams.Allow(now, netaddr.Host(from))
 	}
 	return r.streams.AllowHost(now, from)
 }
@@ -103,7 +102,7 @@ func (r *rateLimits) allowStream(now time.Duration, from string, member bool) bo
 // allowSync does the same for requests for the member list.
 func (r *rateLimits) allowSync(now time.Duration, from string, member bool) bool {
 	if member {
-		return r.memberSyncs.Allow(now, hostOf(from))
+		return r.memberSyncs.Allow(now, netaddr.Host(from))
 	}
 	return r.syncs.AllowHost(now, from)
 }
@@ -130,24 +129,4 @@ func (r *rateLimits) count(c *Counters) {
 	c.StreamRate.Store(rejected(r.streams) + rejected(r.memberStreams))
 	c.SyncRate.Store(rejected(r.syncs) + rejected(r.memberSyncs))
 	c.AdmitRate.Store(rejected(r.news))
-}
-
-// hostOf returns an address without its port, if it has one.
-func hostOf(addr string) string {
-	if i := strings.LastIndexByte(addr, ':'); i >= 0 {
-		return addr[:i]
-	}
-	return addr
-}
-
-// networkOf returns the key under which the streams of a host are compared with
-// those of others: the host, or the /64 network of an IPv6 address.
-func networkOf(addr string) string {
-	host := hostOf(addr)
-	ip, err := netip.ParseAddr(strings.Trim(host, "[]"))
-	if err != nil || ip.Unmap().Is4() {
-		return host
-	}
-	network, _ := ip.Prefix(64)
-	return network.String()
 }

@@ -42,11 +42,6 @@ func TestSourcesOverConnectionsAreHosts(t *testing.T) {
 		t.Error("a wrapper that hides what it wraps is by host")
 	}
 	l := readLayers(struct{ *transport.TCP }{new(transport.TCP)}, nil, "")
-	for addr, want := range map[string]string{"10.0.0.1:7946": "10.0.0.1", "[::1]:80": "[::1]", "node": "node"} {
-		if got := hostOf(addr); got != want {
-			t.Errorf("%s is %q, want %q", addr, got, want)
-		}
-	}
 	k := newMemberAddrs(l.anyPort)
 	k.change(new(Member), &Member{Addr: "10.0.0.1:7946", State: Alive})
 	if !k.has("10.0.0.1:51234") || k.has("10.0.0.2:7946") {

@@ -6,6 +6,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/swim-go/swim/internal/netaddr"
 )
 
 // Any host that can reach the port can open any number of streams and stay
@@ -61,14 +63,14 @@ type streamSlots struct {
 	mu     sync.Mutex
 	open   map[*slot]struct{}
 	placed int // the number of taken places
-	byHost map[string]int
+	byHost map[netaddr.Network]int
 }
 
 // slot is a stream of a peer. One goroutine uses it.
 type slot struct {
 	net.Conn
 	all     *streamSlots
-	host    string
+	host    netaddr.Network
 	watcher string // the name of the peer if it watches this node: then the stream stays open
 
 	// Guarded by all.mu.
@@ -91,7 +93,7 @@ const (
 func newStreamSlots(most int, replaced *atomic.Uint64) *streamSlots {
 	return &streamSlots{
 		most: most, replaced: replaced, freed: make(chan struct{}, 1),
-		open: make(map[*slot]struct{}), byHost: make(map[string]int),
+		open: make(map[*slot]struct{}), byHost: make(map[netaddr.Network]int),
 	}
 }
 
@@ -105,7 +107,7 @@ func (t *streamSlots) taken() int {
 // admit adds a stream, which replaces another if there are too many. It returns
 // nil if the others are young or have complete requests.
 func (t *streamSlots) admit(conn net.Conn) *slot {
-	s := &slot{Conn: conn, all: t, host: networkOf(conn.RemoteAddr().String()), began: time.Now()}
+	s := &slot{Conn: conn, all: t, host: netaddr.NetworkOf(conn.RemoteAddr().String()), began: time.Now()}
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if len(t.open)-t.placed >= arrivingPerPlace*t.most {

@@ -4,6 +4,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/swim-go/swim/internal/netaddr"
 	"github.com/swim-go/swim/internal/protocol"
 )
 
@@ -50,14 +51,14 @@ func newMemberAddrs(byHost bool) *memberAddrs {
 func (a *memberAddrs) has(from string) bool {
 	a.mu.RLock()
 	defer a.mu.RUnlock()
-	return a.addrs[from] > 0 || a.byHost && a.hosts[hostOf(from)] > 0
+	return a.addrs[from] > 0 || a.byHost && a.hosts[netaddr.Host(from)] > 0
 }
 
 // hasHost reports whether a live member announces an address of the host.
 func (a *memberAddrs) hasHost(from string) bool {
 	a.mu.RLock()
 	defer a.mu.RUnlock()
-	return a.hosts[hostOf(from)] > 0
+	return a.hosts[netaddr.Host(from)] > 0
 }
 
 // account is the source that packets are charged to.
@@ -77,7 +78,7 @@ func (a *memberAddrs) account(from string) account {
 	if a.addrs[from] > 0 {
 		return account{from, true, true}
 	}
-	if host := hostOf(from); a.byHost && a.hosts[host] > 0 {
+	if host := netaddr.Host(from); a.byHost && a.hosts[host] > 0 {
 		return account{host, true, false}
 	}
 	return account{source: from}
@@ -105,11 +106,11 @@ func (a *memberAddrs) change(before, after *Member) {
 	defer a.mu.Unlock()
 	if is {
 		a.addrs[after.Addr]++
-		a.hosts[hostOf(after.Addr)]++
+		a.hosts[netaddr.Host(after.Addr)]++
 	}
 	if was {
 		countDown(a.addrs, before.Addr)
-		countDown(a.hosts, hostOf(before.Addr))
+		countDown(a.hosts, netaddr.Host(before.Addr))
 		delete(a.proved, a.latest[before.Addr])
 		delete(a.latest, before.Addr)
 	}
@@ -131,7 +132,7 @@ func (n *Node) proveSource(in *inbound) {
 	}
 	plain, _ := n.layers.envelope.Plain()
 	_, _, responds := n.machine.RoundTrip(sender)
-	if !plain || from.Identity != "" || responds && hostOf(m.Addr) == hostOf(from.Addr) {
+	if !plain || from.Identity != "" || responds && netaddr.Host(m.Addr) == netaddr.Host(from.Addr) {
 		n.directory.addrs.prove(strings.Clone(from.Addr), m.Addr)
 	}
 }

@@ -8,6 +8,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/swim-go/swim/internal/netaddr"
 )
 
 // A frame on a stream can be as large as Limits.StreamBytes, and a node knows
@@ -37,14 +39,14 @@ type unopened struct {
 	mu     sync.Mutex
 	total  int // bytes
 	frames map[*unopenedFrame]struct{}
-	byHost map[string]int // bytes
+	byHost map[netaddr.Network]int // bytes
 }
 
 // unopenedFrame is a frame on its way from a stream to the Envelope. One goroutine uses
 // it.
 type unopenedFrame struct {
 	all       *unopened
-	host      string
+	host      netaddr.Network
 	interrupt func() // ends the reading
 	began     time.Time
 	size      int
@@ -59,7 +61,7 @@ type unopenedFrame struct {
 func newUnopened(maxFrameBytes int, shed *atomic.Uint64) *unopened {
 	return &unopened{
 		most: max(maxFrameBytes+maxFrameBytes/4+chunkBytes, minUnopenedBytes), shed: shed,
-		frames: make(map[*unopenedFrame]struct{}), byHost: make(map[string]int),
+		frames: make(map[*unopenedFrame]struct{}), byHost: make(map[netaddr.Network]int),
 	}
 }
 
@@ -72,7 +74,7 @@ func (u *unopened) read(r io.Reader, addr string, interrupt func(), limit int) (
 	if err != nil {
 		return nil, err
 	}
-	f := &unopenedFrame{all: u, host: networkOf(addr), interrupt: interrupt, began: time.Now(), size: size}
+	f := &unopenedFrame{all: u, host: netaddr.NetworkOf(addr), interrupt: interrupt, began: time.Now(), size: size}
 	if err = f.fill(r); err != nil {
 		f.free()
 		return nil, err

@@ -2,8 +2,8 @@ package ratelimit
 
 import (
 	"hash/maphash"
-	"net/netip"
-	"strings"
+
+	"github.com/swim-go/swim/internal/netaddr"
 )
 
 // The kinds of addresses. They are part of the hash, so that no name has the
@@ -17,33 +17,19 @@ const (
 // transport and not from a packet, so its notation is that of netip.AddrPort,
 // or one of the transport's own.
 func hashHost(seed maphash.Seed, source string) uint64 {
-	host := hostOf(source)
-	// ParseAddr allocates its errors, so names are recognized before. IPv6
-	// addresses are always in brackets here.
-	if host == "" || host[0] != '[' && (host[0] < '0' || host[0] > '9') {
-		return maphash.String(seed, host)
-	}
-	addr, err := netip.ParseAddr(strings.TrimSuffix(strings.TrimPrefix(host, "["), "]"))
-	if err != nil {
-		return maphash.String(seed, host)
+	network := netaddr.NetworkOf(source)
+	if !network.IP.IsValid() {
+		return maphash.String(seed, network.Name)
 	}
 	var key [9]byte
-	if addr = addr.Unmap(); addr.Is4() {
-		ip := addr.As4()
+	if network.IP.Is4() {
+		ip := network.IP.As4()
 		key[0] = hostIPv4
 		copy(key[1:], ip[:])
 	} else {
-		ip := addr.As16()
+		ip := network.IP.As16()
 		key[0] = hostIPv6
 		copy(key[1:], ip[:8])
 	}
 	return maphash.Bytes(seed, key[:])
-}
-
-// hostOf returns the part before the port: "[::1]" for "[::1]:7946".
-func hostOf(source string) string {
-	if i := strings.LastIndexByte(source, ':'); i >= 0 && !strings.HasSuffix(source, "]") {
-		return source[:i]
-	}
-	return source
 }

@@ -410,22 +410,20 @@ func (m *Machine) receiveLooked(from *wire.Member, msg *wire.Message) {
 // confirm it, if there are any.
 func (m *Machine) independent(other *wire.Member, l *look) bool {
 	local := m.cfg.Members.Local()
-	if hostOf(other.Addr) != hostOf(local.Addr) {
+	if ipOf(other.Addr) != ipOf(local.Addr) {
 		return true
 	}
 	for member := range m.cfg.Members.Members() {
-		if protocol.Live(member.State) && member.Name != l.name && hostOf(member.Addr) != hostOf(local.Addr) {
+		if protocol.Live(member.State) && member.Name != l.name && ipOf(member.Addr) != ipOf(local.Addr) {
 			return false
 		}
 	}
 	return true
 }
 
-// hostOf returns the host of an address, or "" if it has none, as in a network
-// in memory.
-func hostOf(addr string) string {
-	if a, err := netip.ParseAddrPort(addr); err == nil {
-		return a.Addr().String()
-	}
-	return ""
+// ipOf returns the IP address in addr, or the zero value if there is none. So
+// all members of a network in memory count as one host.
+func ipOf(addr string) netip.Addr {
+	a, _ := netip.ParseAddrPort(addr)
+	return a.Addr()
 }

@@ -5,7 +5,7 @@ import (
 	"iter"
 	"slices"
 
-	"github.com/swim-go/swim/internal/node"
+	"github.com/swim-go/swim/internal/directory"
 	"github.com/swim-go/swim/wire"
 )
 
@@ -103,7 +103,7 @@ func setOf(states []State) (set stateSet) {
 func (set stateSet) has(s wire.State) bool { return set&(1<<s) != 0 }
 
 // countStates returns the number of members in each state.
-func countStates(all []wire.Member) (counts node.Counts) {
+func countStates(all []wire.Member) (counts directory.Counts) {
 	for i := range all {
 		if s := all[i].State; int(s) < len(counts) {
 			counts[s]++
@@ -114,7 +114,7 @@ func countStates(all []wire.Member) (counts node.Counts) {
 
 // list copies the members in the given states out of a sorted list. counts has the
 // number of members in each state.
-func list(all []wire.Member, counts node.Counts, states []State) []Member {
+func list(all []wire.Member, counts directory.Counts, states []State) []Member {
 	set, n := setOf(states), 0
 	for state, count := range counts {
 		if set.has(wire.State(state)) {

@@ -37,7 +37,7 @@ type waiter struct {
 func (n *Node) joined(e *core.Event) {
 	if _, waits := n.answers[e.Seq]; waits {
 		n.answer(e.Seq, answer{by: e.By})
-	} else if m, ok := n.directory.member(e.By); ok {
+	} else if m, ok := n.directory.Member(e.By); ok {
 		n.exchangeState(m, true)
 	}
 }

@@ -38,7 +38,7 @@ func (c Config) asGuest(pace guest.Pace) Config {
 
 // meet tells the transport of a guest about the node.
 func (n *Node) meet(t guest.Transport) {
-	host := guest.Host{Name: n.directory.self, Member: n.directory.member, Members: n.directory.list}
+	host := guest.Host{Name: n.directory.Self(), Member: n.directory.Member, Members: n.directory.List}
 	host.Message, host.Rejoin = n.guestMessage, n.rejoin
 	if n.cfg.Delegate.LocalState != nil {
 		host.LocalState, host.MergeState = n.guestState, n.mergeGuestState
@@ -61,7 +61,7 @@ func (n *Node) rejoin(m wire.Member) {
 		if !sleep(n.cfg.Machine.ProbeTimeout, n.closing) {
 			return
 		}
-		if now, _ := n.directory.member(m.Name); now.Incarnation > m.Incarnation {
+		if now, _ := n.directory.Member(m.Name); now.Incarnation > m.Incarnation {
 			return
 		}
 		ctx, cancel := context.WithTimeout(n.context, n.cfg.StreamTimeout)
@@ -74,7 +74,7 @@ func (n *Node) rejoin(m wire.Member) {
 
 // guestMessage queues a message for the user.
 func (n *Node) guestMessage(name, addr string, payload []byte) {
-	from, ok := n.directory.member(name)
+	from, ok := n.directory.Member(name)
 	if !ok {
 		from = wire.Member{Addr: addr, State: wire.Alive}
 	}
@@ -108,7 +108,7 @@ func (n *Node) guestState(join bool) (own []byte) {
 func (n *Node) mergeGuestState(from string, state []byte, join bool) {
 	ctx, cancel := context.WithTimeout(n.context, n.cfg.StreamTimeout/stateShare)
 	defer cancel()
-	member, ok := n.directory.member(from)
+	member, ok := n.directory.Member(from)
 	if !ok { // it has just joined, or its list does not tell its name
 		member = wire.Member{Name: from, State: wire.Alive}
 	}

@@ -49,7 +49,7 @@ func newGuestTiming(p *core.Params, pace guest.Pace) guestTiming {
 // checkMember returns to the timing of the other protocol at once if a live
 // member is no swim node.
 func (n *Node) checkMember(m *wire.Member) {
-	if protocol.Live(m.State) && m.Name != n.directory.self && n.layers.guest.Foreign(m) {
+	if protocol.Live(m.State) && m.Name != n.directory.Self() && n.layers.guest.Foreign(m) {
 		n.keepTheirTiming("member", m.Name)
 	}
 }

@@ -4,6 +4,8 @@ import (
 	"context"
 	"log/slog"
 	"sync"
+
+	"github.com/swim-go/swim/internal/directory"
 )
 
 // maxLogRecords is the maximum number of log records that wait for the Logger.
@@ -17,8 +19,7 @@ const maxLogRecords = 256
 type asyncLogger struct {
 	logger   Logger
 	counters *Counters
-	changes  *subscription // nil until start
-	members  *directory
+	changes  *directory.Subscription // nil until start
 
 	mu      sync.Mutex // guards all below
 	records []record
@@ -39,10 +40,10 @@ func newAsyncLogger(logger Logger, c *Counters) *asyncLogger {
 }
 
 // start begins to write, and to log the changes of members.
-func (l *asyncLogger) start(d *directory) {
-	changes := d.subscribeWhile(l.infos, l.wake)
+func (l *asyncLogger) start(d *directory.Directory) {
+	changes := d.SubscribeWhile(l.infos, l.wake)
 	l.mu.Lock()
-	l.members, l.changes = d, changes
+	l.changes = changes
 	l.mu.Unlock()
 	l.wake()
 }
@@ -108,7 +109,7 @@ func (l *asyncLogger) close() {
 
 func (l *asyncLogger) look() {
 	switch {
-	case l.members == nil || l.closed:
+	case l.changes == nil || l.closed:
 	case l.running:
 		l.again = true
 	default:
@@ -176,12 +177,12 @@ func (l *asyncLogger) waiting() int {
 
 func (l *asyncLogger) logChanges() {
 	for {
-		c, ok := l.members.next(l.changes)
+		c, ok := l.changes.Next()
 		if !ok {
 			return
 		}
-		for _, e := range diff(&c) {
-			if e.Kind < EventIsolated { // the others have a warning of their own
+		for _, e := range c.Events() {
+			if e.Kind < directory.EventIsolated { // the others have a warning of their own
 				l.logger.Info("member "+e.Kind.String(), "name", e.Member.Name, "addr", e.Member.Addr, "reason", e.Reason, "by", e.By)
 			}
 		}

@@ -114,7 +114,7 @@ func (n *Node) lookUpSeed(ctx context.Context, text string, places chan struct{}
 // isOwn reports whether a packet to addr would come to this node.
 func (n *Node) isOwn(addr string) bool {
 	bound := n.layers.transport.Addr()
-	if addr == n.directory.local().Addr || addr == bound {
+	if addr == n.directory.Local().Addr || addr == bound {
 		return true
 	}
 	to, err := netip.ParseAddrPort(addr)

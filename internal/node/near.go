@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/swim-go/swim/internal/directory"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/tags"
 )
@@ -21,12 +22,12 @@ const (
 
 // Near sorts names by their distance, as swim.Node.Near describes it.
 func (n *Node) Near(names ...string) []string {
-	var peers []Peer
+	var peers []directory.Peer
 	if len(names) > 0 {
 		peers = n.Peers(names...)
 	}
 	// The others are needed only for a member that was not measured.
-	if len(names) == 0 || slices.ContainsFunc(peers, func(p Peer) bool { return p.distance() == unmeasured }) {
+	if len(names) == 0 || slices.ContainsFunc(peers, func(p directory.Peer) bool { return distanceTo(&p) == unmeasured }) {
 		peers = n.Peers()
 	}
 	if len(names) == 0 {
@@ -36,16 +37,16 @@ func (n *Node) Near(names ...string) []string {
 			}
 		}
 	}
-	return near(names, n.directory.self, peers)
+	return near(names, n.directory.Self(), peers)
 }
 
 // near returns a sorted copy of names. peers can have more members: their round
 // trips stand for others in their zones.
-func near(names []string, self string, peers []Peer) []string {
+func near(names []string, self string, peers []directory.Peer) []string {
 	zones := make(map[string][]time.Duration)
 	for i := range peers {
 		zone := tags.Get(peers[i].Member.Meta, zoneTag)
-		if d := peers[i].distance(); d < unmeasured && zone != "" {
+		if d := distanceTo(&peers[i]); d < unmeasured && zone != "" {
 			zones[zone] = append(zones[zone], d)
 		}
 	}
@@ -55,7 +56,7 @@ func near(names []string, self string, peers []Peer) []string {
 	distances := map[string]time.Duration{self: 0}
 	for i := range peers {
 		p := &peers[i]
-		d := p.distance()
+		d := distanceTo(p)
 		if measured := zones[tags.Get(p.Member.Meta, zoneTag)]; d == unmeasured && len(measured) > 0 {
 			d = measured[len(measured)/2]
 		}
@@ -72,8 +73,8 @@ func near(names []string, self string, peers []Peer) []string {
 	return names
 }
 
-// distance returns the round-trip time that this node measured.
-func (p *Peer) distance() time.Duration {
+// distanceTo returns the round-trip time that this node measured.
+func distanceTo(p *directory.Peer) time.Duration {
 	switch {
 	case p.Member.State != Alive || p.Degraded:
 		return unreachable

@@ -6,19 +6,20 @@ import (
 	"testing"
 	"time"
 
+	"github.com/swim-go/swim/internal/directory"
 	"github.com/swim-go/swim/wire"
 )
 
 func TestNear(t *testing.T) {
 	const ms = time.Millisecond
-	peer := func(name, zone string, rtt time.Duration) Peer {
-		p := Peer{Member: Member{Name: name, State: Alive}, RTT: rtt}
+	peer := func(name, zone string, rtt time.Duration) directory.Peer {
+		p := directory.Peer{Member: Member{Name: name, State: Alive}, RTT: rtt}
 		if zone != "" {
 			p.Member.Meta = "role=db&zone=" + zone
 		}
 		return p
 	}
-	peers := []Peer{
+	peers := []directory.Peer{
 		peer("far", "eu", 30*ms),
 		peer("close", "us", 2*ms),
 		peer("next", "us", ms),

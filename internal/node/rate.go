@@ -3,6 +3,7 @@ package node
 import (
 	"time"
 
+	"github.com/swim-go/swim/internal/directory"
 	"github.com/swim-go/swim/internal/netaddr"
 	"github.com/swim-go/swim/internal/ratelimit"
 )
@@ -81,12 +82,12 @@ func (r *rateLimits) release(now time.Duration) {
 }
 
 // allowPacket reports whether a packet is within the rate of its source.
-func (r *rateLimits) allowPacket(now time.Duration, a account) bool {
-	if a.member {
+func (r *rateLimits) allowPacket(now time.Duration, a directory.Account) bool {
+	if a.Member {
 		// Not AllowHost: the members in one IPv6 network share its /64.
-		return r.members.Allow(now, a.source)
+		return r.members.Allow(now, a.Source)
 	}
-	return r.unknown.AllowHost(now, a.source)
+	return r.unknown.AllowHost(now, a.Source)
 }
 
 // allowStream reports whether a stream is within the rate of its host. Hosts of

@@ -130,6 +130,6 @@ func findCause(err error) *cause {
 
 // explain returns the text and the remedy, with the settings of this node.
 func (c *cause) explain(n *Node) string {
-	return strings.NewReplacer("$cluster", fmt.Sprintf("%q", n.cfg.Cluster), "$name", fmt.Sprintf("%q", n.directory.self)).
+	return strings.NewReplacer("$cluster", fmt.Sprintf("%q", n.cfg.Cluster), "$name", fmt.Sprintf("%q", n.directory.Self())).
 		Replace(c.text + "; " + c.remedy)
 }

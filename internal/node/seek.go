@@ -164,14 +164,14 @@ func (s *seeker) findCluster(quiet bool) bool {
 // lookAround contacts one of the seeds where no live member is, if it is this
 // node's turn.
 func (s *seeker) lookAround() {
-	if len(s.seeds) == 0 && s.discover == nil || s.node.random.IntN(max(s.node.directory.live(), 1)) >= seekShare {
+	if len(s.seeds) == 0 && s.discover == nil || s.node.random.IntN(max(s.node.directory.Live(), 1)) >= seekShare {
 		return
 	}
 	ctx, cancel := context.WithTimeout(s.node.context, seedTimeout)
 	defer cancel()
 	found, problems := s.lookUp(ctx)
 	live := make(map[string]bool)
-	for _, m := range s.node.directory.list() {
+	for _, m := range s.node.directory.List() {
 		live[m.Addr] = live[m.Addr] || protocol.Live(m.State)
 	}
 	for _, f := range found {

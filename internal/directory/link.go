@@ -1,13 +1,11 @@
-package node
+package directory
 
 import (
-	"context"
-	"fmt"
 	"math/bits"
 	"time"
 
-	"github.com/swim-go/swim/internal/core"
 	"github.com/swim-go/swim/internal/protocol"
+	"github.com/swim-go/swim/wire"
 )
 
 // link has the results of the last probes of a member. A member that is
@@ -39,16 +37,6 @@ func (l *link) degraded() bool {
 	return l.probed >= minLinkProbes && 2*bits.OnesCount8(l.direct) < int(l.probed)
 }
 
-func (p *Peer) addLink(e *entry) {
-	if e.measured == 0 { // the round-trip time is that of before a failure
-		p.RTT, p.Jitter = 0, 0
-	} else {
-		p.Measured = time.Unix(0, e.measured)
-	}
-	l := &e.link
-	p.Direct, p.Probed, p.Degraded = bits.OnesCount8(l.direct), int(l.probed), l.degraded()
-}
-
 // probeTimes counts direct responses to probes by their round-trip time. The
 // bounds are those of swim.ProbeTimes.
 type probeTimes struct {
@@ -59,14 +47,14 @@ type probeTimes struct {
 const (
 	// ProbeBuckets is the number of counts; the last one has no bound.
 	ProbeBuckets = 14
-	// FirstProbeBound is the bound of the first count. Each further one is
+	// firstProbeBound is the bound of the first count. Each further one is
 	// twice as large.
-	FirstProbeBound = 250 * time.Microsecond
+	firstProbeBound = 250 * time.Microsecond
 )
 
 func (p *probeTimes) note(took time.Duration) {
 	i := 0
-	for bound := FirstProbeBound; took > bound && i < ProbeBuckets-1; bound *= 2 {
+	for bound := firstProbeBound; took > bound && i < ProbeBuckets-1; bound *= 2 {
 		i++
 	}
 	p.counts[i]++
@@ -74,7 +62,7 @@ func (p *probeTimes) note(took time.Duration) {
 }
 
 // noteProbe records the result of a probe. d.mu is locked.
-func (d *directory) noteProbe(m *Member, took time.Duration) {
+func (d *Directory) noteProbe(m *wire.Member, took time.Duration) {
 	if took > 0 {
 		d.times.note(took)
 	}
@@ -90,7 +78,7 @@ func (d *directory) noteProbe(m *Member, took time.Duration) {
 
 // renewLink forgets the probes of a member that has moved, restarted or
 // returned: they say nothing about the present link.
-func (d *directory) renewLink(e *entry, c *change) {
+func (d *Directory) renewLink(e *entry, c *Change) {
 	b, a := &c.before, &c.after
 	if protocol.Live(b.State) && protocol.Live(a.State) && b.Addr == a.Addr && b.Epoch == a.Epoch {
 		return
@@ -100,62 +88,18 @@ func (d *directory) renewLink(e *entry, c *change) {
 }
 
 // renewLinks forgets the probes of all members, after this node was cut off.
-func (d *directory) renewLinks() {
+func (d *Directory) renewLinks() {
 	for _, e := range d.members {
 		e.link = link{}
 	}
 	d.degraded = 0
 }
 
-func (d *directory) countDegraded(before, after bool) {
+func (d *Directory) countDegraded(before, after bool) {
 	if before {
 		d.degraded--
 	}
 	if after {
 		d.degraded++
 	}
-}
-
-// countProbes adds the results of probes to s.
-func (d *directory) countProbes(s *Stats) {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	s.Degraded, s.ProbeTimes, s.ProbeTime = d.degraded, d.times.counts, d.times.sum
-}
-
-// Ping pings a member once and returns the round-trip time.
-func (n *Node) Ping(ctx context.Context, name string) (time.Duration, error) {
-	if name == n.directory.self {
-		return 0, n.takesPart(ctx)
-	}
-	// A later response is of no use to the protocol either.
-	ctx, cancel := context.WithTimeout(ctx, n.cfg.Machine.ProbeInterval)
-	defer cancel()
-	select {
-	case n.pinging <- struct{}{}:
-		defer func() { <-n.pinging }()
-	case <-ctx.Done():
-		return 0, fmt.Errorf("swim: nothing was sent, because %d pings are under way: %w", core.MaxPings, ctx.Err())
-	case <-n.closing:
-		return 0, ErrClosed
-	}
-	ended := make(chan answer, 1)
-	var seq uint32
-	known := false
-	err := n.input(ctx, func(now time.Duration) {
-		if seq, known = n.machine.Ping(now, name); known {
-			n.answers[seq] = waiter{ctx: ctx, ended: ended}
-		}
-	})
-	if err != nil {
-		return 0, err
-	}
-	if !known {
-		return 0, unknown(name)
-	}
-	a := n.await(ctx, seq, ended, (*core.Machine).StopPing)
-	if a.err != nil && ctx.Err() != nil {
-		return 0, fmt.Errorf("%w: %q did not respond to a ping; the packet or its response was lost: %w", ErrUnconfirmed, name, a.err)
-	}
-	return a.took, a.err
 }

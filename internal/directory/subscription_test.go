@@ -1,4 +1,4 @@
-package node
+package directory
 
 import (
 	"fmt"
@@ -9,6 +9,7 @@ import (
 	"github.com/swim-go/swim/internal/effort"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/internal/repeatable"
+	"github.com/swim-go/swim/wire"
 )
 
 // order checks the promise to each subscriber: joined and gone alternate, and
@@ -43,7 +44,7 @@ func (o *order) check(e Event) error {
 }
 
 func TestOrderCatches(t *testing.T) {
-	m := Member{Name: "m"}
+	m := wire.Member{Name: "m"}
 	for _, bad := range [][]EventKind{
 		{EventUpdated},
 		{EventFailed},
@@ -69,7 +70,7 @@ func TestOrderCatches(t *testing.T) {
 // walk changes members at random, as the Machine does and worse.
 type walk struct {
 	rng   *rand.Rand
-	table map[string]Member
+	table map[string]wire.Member
 	names int
 }
 
@@ -89,7 +90,7 @@ func (w *walk) step() core.Event {
 		after.Epoch++
 	}
 	after.Name, after.Addr = name, name
-	after.State = State(1 + w.rng.IntN(4))
+	after.State = wire.State(1 + w.rng.IntN(4))
 	w.table[name] = after
 	return core.Event{Kind: core.Changed, Before: before, After: after, Reason: protocol.Announced}
 }
@@ -101,18 +102,18 @@ func (w *walk) step() core.Event {
 func TestSubscribersHearSoundStories(t *testing.T) {
 	effort.Long(t)
 	rng := rand.New(rand.NewPCG(repeatable.Seed(t), 1))
-	d := testDirectory(Member{Name: "self", State: Alive})
-	w := walk{rng: rng, table: map[string]Member{}, names: 20}
+	d := testDirectory(wire.Member{Name: "self", State: wire.Alive})
+	w := walk{rng: rng, table: map[string]wire.Member{}, names: 20}
 
 	type reader struct {
-		sub  *subscription
+		sub  *Subscription
 		told *order
-		last map[string]Member
-		copy map[string]Member // of the live members, from the list and from events
+		last map[string]wire.Member
+		copy map[string]wire.Member // of the live members, from the list and from events
 	}
 	var readers []*reader
 	read := func(r *reader) {
-		events, ok := next(d, r.sub)
+		events, ok := next(r.sub)
 		if ok && len(events) == 0 {
 			t.Fatal("a change without an event was kept")
 		}
@@ -128,7 +129,7 @@ func TestSubscribersHearSoundStories(t *testing.T) {
 			}
 			// The life that a restart ended, and a member that is
 			// forgotten since.
-			m, known := d.member(e.Member.Name)
+			m, known := d.Member(e.Member.Name)
 			past := e.Kind == EventFailed && e.Restarted || !known && !protocol.Live(e.Member.State)
 			if !past && m != e.Member {
 				t.Fatalf("event %+v, and the directory says %+v", e, m)
@@ -138,16 +139,16 @@ func TestSubscribersHearSoundStories(t *testing.T) {
 	}
 	for range effort.Rounds(8_000, 20_000) {
 		if rng.IntN(200) == 0 {
-			readers = append(readers, &reader{d.subscribe(), newOrder(), map[string]Member{}, map[string]Member{}})
+			readers = append(readers, &reader{d.Subscribe(), newOrder(), map[string]wire.Member{}, map[string]wire.Member{}})
 		}
-		d.apply([]core.Event{w.step()})
+		d.Apply([]core.Event{w.step()})
 		for i, r := range readers {
 			if rng.IntN(i+1) == 0 {
 				read(r)
 			}
 			if rng.IntN(100) == 0 {
 				clear(r.copy)
-				for _, m := range d.list() {
+				for _, m := range d.List() {
 					if protocol.Live(m.State) {
 						r.copy[m.Name] = m
 					}
@@ -162,17 +163,17 @@ func TestSubscribersHearSoundStories(t *testing.T) {
 		for r.sub.order.Len() > 0 {
 			read(r)
 		}
-		for _, m := range d.list() {
+		for _, m := range d.List() {
 			if has := r.copy[m.Name]; protocol.Live(m.State) && has != m || !protocol.Live(m.State) && has.State != 0 {
 				t.Errorf("a copy of the list has %+v, and the list %+v", has, m)
 			}
 		}
 		for name, live := range r.told.live {
-			m, _ := d.member(name)
+			m, _ := d.Member(name)
 			if protocol.Live(m.State) != live {
 				t.Errorf("the story of %s ends with live=%v, and it is %v", name, live, m.State)
 			}
-			if live && (r.last[name].Meta != m.Meta || r.last[name].Epoch != m.Epoch || r.told.suspect[name] != (m.State == Suspect)) {
+			if live && (r.last[name].Meta != m.Meta || r.last[name].Epoch != m.Epoch || r.told.suspect[name] != (m.State == wire.Suspect)) {
 				t.Errorf("the story of %s ends with %+v, and it is %+v", name, r.last[name], m)
 			}
 		}
@@ -183,26 +184,26 @@ func TestSubscribersHearSoundStories(t *testing.T) {
 // does not read. If the program reads the list meanwhile, some wait.
 func TestUnreadSubscriptionStaysSmall(t *testing.T) {
 	effort.Long(t)
-	t.Run("list unread", func(t *testing.T) { checkUnread(t, 2, func(*directory) {}) })
-	t.Run("list read", func(t *testing.T) { checkUnread(t, 2*(maxForgotten+3), func(d *directory) { d.list() }) })
+	t.Run("list unread", func(t *testing.T) { checkUnread(t, 2, func(*Directory) {}) })
+	t.Run("list read", func(t *testing.T) { checkUnread(t, 2*(maxForgotten+3), func(d *Directory) { d.List() }) })
 }
 
-func checkUnread(t *testing.T, most int, read func(*directory)) {
-	d := testDirectory(Member{Name: "self", State: Alive})
-	sub := d.subscribe()
+func checkUnread(t *testing.T, most int, read func(*Directory)) {
+	d := testDirectory(wire.Member{Name: "self", State: wire.Alive})
+	sub := d.Subscribe()
 	for i := range 10_000 {
-		m := Member{Name: fmt.Sprint(i), State: Alive}
+		m := wire.Member{Name: fmt.Sprint(i), State: wire.Alive}
 		gone := m
-		gone.State = Failed
-		d.apply([]core.Event{{Kind: core.Changed, After: m, Reason: protocol.Announced}})
+		gone.State = wire.Failed
+		d.Apply([]core.Event{{Kind: core.Changed, After: m, Reason: protocol.Announced}})
 		read(d)
-		d.apply([]core.Event{{Kind: core.Changed, Before: m, After: gone, Reason: protocol.Expired}})
-		d.apply([]core.Event{{Kind: core.Changed, Before: gone, Reason: protocol.Forgotten}})
+		d.Apply([]core.Event{{Kind: core.Changed, Before: m, After: gone, Reason: protocol.Expired}})
+		d.Apply([]core.Event{{Kind: core.Changed, Before: gone, Reason: protocol.Forgotten}})
 		if n := len(sub.pending) + sub.order.Len(); n > most {
 			t.Fatalf("%d entries wait after %d members came and went", n, i+1)
 		}
 	}
-	if events, ok := next(d, sub); !ok || len(events) != 1 || events[0].Member.Name != "self" {
+	if events, ok := next(sub); !ok || len(events) != 1 || events[0].Member.Name != "self" {
 		t.Errorf("what waits is %+v, want self", events)
 	}
 }
@@ -210,18 +211,18 @@ func checkUnread(t *testing.T, most int, read func(*directory)) {
 // A subscriber that knew a member hears that it failed, though it is forgotten
 // by the time it asks.
 func TestForgottenMemberIsStillReported(t *testing.T) {
-	d := testDirectory(Member{Name: "self", State: Alive})
-	m := Member{Name: "m", State: Alive}
-	d.apply([]core.Event{{Kind: core.Changed, After: m}})
-	sub := d.subscribe()
+	d := testDirectory(wire.Member{Name: "self", State: wire.Alive})
+	m := wire.Member{Name: "m", State: wire.Alive}
+	d.Apply([]core.Event{{Kind: core.Changed, After: m}})
+	sub := d.Subscribe()
 	for range 2 {
-		d.next(sub)
+		sub.Next()
 	}
 	gone := m
-	gone.State = Failed
-	d.apply([]core.Event{{Kind: core.Changed, Before: m, After: gone, Reason: protocol.Expired}})
-	d.apply([]core.Event{{Kind: core.Changed, Before: gone, Reason: protocol.Forgotten}})
-	events, _ := next(d, sub)
+	gone.State = wire.Failed
+	d.Apply([]core.Event{{Kind: core.Changed, Before: m, After: gone, Reason: protocol.Expired}})
+	d.Apply([]core.Event{{Kind: core.Changed, Before: gone, Reason: protocol.Forgotten}})
+	events, _ := next(sub)
 	if len(events) != 1 || events[0].Kind != EventFailed || events[0].Reason != explain(protocol.Expired) {
 		t.Errorf("heard %+v, want that it failed", events)
 	}

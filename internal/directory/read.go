@@ -1,0 +1,166 @@
+package directory
+
+import (
+	"maps"
+	"math/bits"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/swim-go/swim/internal/protocol"
+	"github.com/swim-go/swim/wire"
+)
+
+// LookUp, List, Read and Peers count as reads by the user's program: a change
+// that is undone afterwards is still an event. See Change.undone.
+
+// Self returns the name of this node.
+func (d *Directory) Self() string { return d.self }
+
+// Sources returns the sources that the live members send from.
+func (d *Directory) Sources() *Sources { return d.sources }
+
+// Member returns the named member, in any state.
+func (d *Directory) Member(name string) (wire.Member, bool) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	e, ok := d.members[name]
+	return e.member(), ok
+}
+
+// Local returns the member of this node.
+func (d *Directory) Local() wire.Member {
+	m, _ := d.Member(d.self)
+	return m
+}
+
+// LivesAt reports whether a live member has that address.
+func (d *Directory) LivesAt(addr string) bool {
+	if !d.sources.Has(addr) {
+		return false
+	}
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	for _, e := range d.members {
+		if e.Addr == addr && protocol.Live(e.state) {
+			return true
+		}
+	}
+	return false
+}
+
+// LookUp is Member for the user's program.
+func (d *Directory) LookUp(name string) (wire.Member, bool) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.lastRead = d.version
+	e, ok := d.members[name]
+	return e.member(), ok
+}
+
+// List returns all members, sorted by name. The slice never changes.
+func (d *Directory) List() []wire.Member {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.lastRead = d.version
+	d.sort()
+	d.shared = true
+	return d.sorted
+}
+
+// Read calls f with all members, sorted by name, their numbers by state, and the
+// lock held.
+func (d *Directory) Read(f func([]wire.Member, Counts)) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.lastRead = d.version
+	d.sort()
+	f(d.sorted, d.counts)
+}
+
+func (d *Directory) sort() {
+	if d.sorted != nil {
+		return
+	}
+	d.shared = false
+	d.sorted = make([]wire.Member, 0, len(d.members))
+	for _, e := range d.members {
+		d.sorted = append(d.sorted, e.member())
+	}
+	slices.SortFunc(d.sorted, func(a, b wire.Member) int { return strings.Compare(a.Name, b.Name) })
+}
+
+// Majority reports whether more than half of size members are alive, this node
+// included, and it is not isolated.
+func (d *Directory) Majority(size int) bool {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return !d.isolated && d.members[d.self].state == wire.Alive && d.counts[wire.Alive] > size/2
+}
+
+// Live returns the number of members that take part.
+func (d *Directory) Live() int {
+	counts := d.Stats().States
+	return counts[wire.Alive] + counts[wire.Suspect]
+}
+
+// Stats are the numbers of members and of their changes, and the results of
+// probes.
+type Stats struct {
+	States     Counts
+	Changes    ChangeCounts
+	Degraded   int // the number of live members with a degraded link
+	ProbeTimes [ProbeBuckets]uint64
+	ProbeTime  time.Duration // the sum of all round-trip times
+}
+
+// Stats returns the present numbers.
+func (d *Directory) Stats() Stats {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return Stats{States: d.counts, Changes: d.changes, Degraded: d.degraded, ProbeTimes: d.times.counts, ProbeTime: d.times.sum}
+}
+
+// Peer is another member and the link to it. The contract is at swim.Peer.
+type Peer struct {
+	Member         wire.Member
+	Since          time.Time
+	Reason, By     string
+	Measured       time.Time
+	Direct, Probed int
+	Degraded       bool
+
+	// Only the Machine knows these, so the node sets them.
+	RTT, Jitter    time.Duration
+	StreamsBlocked bool
+}
+
+// Peers returns the named members, or all, sorted by name, if there are no
+// names. It leaves out this node and unknown names.
+func (d *Directory) Peers(names []string) []Peer {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.lastRead = d.version
+	if len(names) == 0 {
+		names = slices.Sorted(maps.Keys(d.members))
+	}
+	peers := make([]Peer, 0, len(names))
+	for _, name := range names {
+		if e, ok := d.members[name]; ok && name != d.self {
+			peers = append(peers, e.peer())
+		}
+	}
+	return peers
+}
+
+func (e *entry) peer() Peer {
+	p := Peer{Member: e.member(), Since: time.Unix(0, e.since), Reason: explain(e.reason), By: e.by}
+	if !protocol.Live(e.state) {
+		return p
+	}
+	p.Direct, p.Probed, p.Degraded = bits.OnesCount8(e.link.direct), int(e.link.probed), e.link.degraded()
+	if e.measured != 0 {
+		p.Measured = time.Unix(0, e.measured)
+	}
+	return p
+}

@@ -34,6 +34,12 @@ func (d *Directory) Local() wire.Member {
 	return m
 }
 
+// Sender returns this node as its messages name it.
+func (d *Directory) Sender() wire.Sender {
+	self := d.Local()
+	return wire.Sender{Name: self.Name, Epoch: self.Epoch, Incarnation: self.Incarnation}
+}
+
 // LivesAt reports whether a live member has that address.
 func (d *Directory) LivesAt(addr string) bool {
 	if !d.sources.Has(addr) {

@@ -91,34 +91,6 @@ func (n *Node) guardAdmit(admit func(wire.Member) error) func(wire.Member) error
 	}
 }
 
-// run runs f in a goroutine of the node. If a layer ends that goroutine, f is run
-// again.
-func (n *Node) run(f func()) {
-	n.runOnce(f, func() {
-		sleep(minPause, n.closing)
-		n.run(f)
-	})
-}
-
-// runOnce runs f in a goroutine of the node. If a layer ends that goroutine, it
-// calls ended, which may be nil.
-func (n *Node) runOnce(f, ended func()) {
-	n.running.Go(func() {
-		returned := false
-		defer func() {
-			if returned {
-				return
-			}
-			n.log.ended("a layer", nil)
-			if ended != nil {
-				ended()
-			}
-		}()
-		f()
-		returned = true
-	})
-}
-
 // errLoopEnded is the reason for the end of a node whose loop was ended by a
 // layer. The Machine may have been in the middle of an input, so it cannot go on.
 var errLoopEnded = errors.New("swim: the Codec, Sealer, Selector or Disseminator has ended the goroutine of the protocol; " + advice)

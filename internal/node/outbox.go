@@ -1,6 +1,8 @@
 package node
 
 import (
+	"errors"
+	"sync/atomic"
 	"time"
 
 	"github.com/swim-go/swim/internal/core"
@@ -16,7 +18,6 @@ import (
 //
 // Only the goroutine that has the turn uses the outbox.
 type outbox struct {
-	prompt    bool           // the Transport and the Sealer do not wait, or not for long
 	slowUntil time.Duration  // a packet took long, so the writer sends all until then
 	packet    []byte         // the memory of the last sealed packet
 	waiting   chan *outbound // for the writer; nil while there is none
@@ -43,11 +44,8 @@ const (
 type outbound struct {
 	to   string
 	data []byte
-	// request reports that the message expects a response; seq is its
-	// number.
-	request bool
-	seq     uint32
-	kind    uint8
+	seq  uint32
+	kind uint8
 }
 
 // isRequest reports whether the Machine needs to know that a message of that
@@ -60,121 +58,130 @@ func isRequest(k uint8) bool {
 	return false
 }
 
-// send encodes a packet and sends it, or passes it to the writer. The packet is the one
-// with index i after an input. unknown reports that it responds to an unknown source.
-func (n *Node) send(p *core.Packet, i int, unknown bool) {
-	most := n.cfg.Machine.PacketBytes
-	out, _ := n.outbounds.Get().(*outbound)
+// awaitsResponse reports whether a packet is a request that has a number.
+func awaitsResponse(kind uint8, seq uint32) bool { return seq != 0 && isRequest(kind) }
+
+// errDropped reports a packet that could not be encoded, or found the outbox
+// full.
+var errDropped = errors.New("swim: the packet was dropped")
+
+// send encodes a packet and sends it, or passes it to the writer. The packet is
+// the one with index i after an input. unknown reports that it responds to an
+// unknown source. The caller has the turn.
+//
+// The error is errDropped, or that of the Sealer or the Transport. The writer
+// reports its errors to the handler.
+func (p *port) send(packet *core.Packet, i int, unknown bool) error {
+	most := p.cfg.messageBytes
+	out, _ := p.outbounds.Get().(*outbound)
 	if out == nil {
 		out = &outbound{data: make([]byte, 0, most)}
 	}
-	out.to, out.seq, out.kind = p.To, p.Msg.Seq, p.Msg.Kind
-	out.request = out.seq != 0 && isRequest(out.kind)
-	data, err := n.encode(out.data, p.Msg, n.cfg.CompressPackets, most)
+	out.to, out.seq, out.kind = packet.To, packet.Msg.Seq, packet.Msg.Kind
+	data, err := p.encode(out.data, packet.Msg, p.cfg.compressPackets, most)
 	if err != nil || len(data) > most {
-		n.counters.EncodeErrors.Add(1)
-		n.dropped(out)
-		return
+		return p.drop(out, &p.counters.EncodeErrors)
 	}
 	out.data = data
-	o, now := &n.outbox, n.clock.elapsed()
+	o, now := &p.outbox, p.clock.elapsed()
 	switch {
-	case i < burst && o.prompt && len(o.waiting) == 0 && n.writing.Load() == 0 && now >= o.slowUntil:
-		n.sendNow(out, now)
+	case i < burst && p.layers.prompt && len(o.waiting) == 0 && p.writing.Load() == 0 && now >= o.slowUntil:
+		return p.sendNow(out, now)
 	case unknown && len(o.waiting) >= outboxForUnknown:
-		n.counters.ResponsesFull.Add(1)
-		n.dropped(out)
-	default:
-		n.sendLater(out)
+		return p.drop(out, &p.counters.ResponsesFull)
 	}
+	return p.sendLater(out)
 }
 
-func (n *Node) sendNow(out *outbound, began time.Duration) {
-	packet, err := n.write(n.outbox.packet[:0], out)
-	n.outbox.packet = packet
-	if now := n.clock.elapsed(); now-began > slowPacket {
-		n.outbox.slowUntil = now + slowTime
+func (p *port) sendNow(out *outbound, began time.Duration) error {
+	packet, err := p.write(p.outbox.packet[:0], out)
+	p.outbox.packet = packet
+	if now := p.clock.elapsed(); now-began > slowPacket {
+		p.outbox.slowUntil = now + slowTime
 	}
-	if err != nil && out.request {
-		select {
-		case n.failures <- failure{seq: out.seq, kind: out.kind, err: err}:
-		default:
-			n.unsent = append(n.unsent, out.seq)
-		}
-	}
-	n.outbounds.Put(out)
+	p.outbounds.Put(out)
+	return err
 }
 
-func (n *Node) sendLater(out *outbound) {
-	o := &n.outbox
+func (p *port) sendLater(out *outbound) error {
+	o := &p.outbox
 	if o.waiting == nil {
 		waiting := make(chan *outbound, outboxPackets)
 		o.waiting = waiting
-		n.run(func() { n.writePackets(waiting) })
+		p.run(func() { p.writePackets(waiting) })
 	}
-	o.used = n.clock.elapsed()
+	o.used = p.clock.elapsed()
 	select {
 	case o.waiting <- out:
+		return nil
 	default:
-		n.counters.OutboxFull.Add(1)
-		n.dropped(out)
+		return p.drop(out, &p.counters.OutboxFull)
 	}
 }
 
+// drop counts a packet that is not sent, and returns errDropped.
+func (p *port) drop(out *outbound, reason *atomic.Uint64) error {
+	reason.Add(1)
+	p.outbounds.Put(out)
+	return errDropped
+}
+
+// queued returns the packets that wait for the writer. The caller has the turn.
+func (p *port) queued() Queue { return Queue{len(p.outbox.waiting), outboxPackets} }
+
+// blocked reports whether the writer has been sending one packet for longer
+// than limit.
+func (p *port) blocked(limit time.Duration) bool {
+	since := p.writing.Load()
+	return since != 0 && p.clock.elapsed()-time.Duration(since) > limit
+}
+
 // endWriter ends a writer that has nothing to do.
-func (n *Node) endWriter() {
-	if o := &n.outbox; o.waiting != nil && len(o.waiting) == 0 && n.clock.elapsed()-o.used > writerIdle {
+func (p *port) endWriter() {
+	if o := &p.outbox; o.waiting != nil && len(o.waiting) == 0 && p.clock.elapsed()-o.used > writerIdle {
 		close(o.waiting)
 		o.waiting = nil
 	}
 }
 
-// dropped notes a packet that was not sent.
-func (n *Node) dropped(out *outbound) {
-	if out.request {
-		n.unsent = append(n.unsent, out.seq)
-	}
-	n.outbounds.Put(out)
-}
-
 // writePackets is the writer: it seals packets and sends them, so that the loop does not
 // have to wait for that.
-func (n *Node) writePackets(waiting <-chan *outbound) {
+func (p *port) writePackets(waiting <-chan *outbound) {
 	var packet []byte
 	for {
 		select {
-		case <-n.closing:
+		case <-p.closing:
 			return
 		case out, ok := <-waiting:
 			if !ok {
 				return
 			}
-			n.writing.Store(int64(n.clock.elapsed()) | 1)
+			p.writing.Store(int64(p.clock.elapsed()) | 1)
 			var err error
-			packet, err = n.write(packet[:0], out)
-			n.writing.Store(0)
-			if err != nil && out.request {
-				n.failed(failure{seq: out.seq, kind: out.kind, err: err})
+			packet, err = p.write(packet[:0], out)
+			p.writing.Store(0)
+			if err != nil && awaitsResponse(out.kind, out.seq) {
+				p.handler.failed(failure{seq: out.seq, kind: out.kind, err: err})
 			}
-			n.outbounds.Put(out)
+			p.outbounds.Put(out)
 		}
 	}
 }
 
 // write seals a packet in buf, sends it, and returns the buffer.
-func (n *Node) write(buf []byte, out *outbound) ([]byte, error) {
-	packet, err := n.layers.envelope.Seal(buf, out.data)
+func (p *port) write(buf []byte, out *outbound) ([]byte, error) {
+	packet, err := p.layers.envelope.Seal(buf, out.data)
 	if err != nil {
-		n.counters.EncodeErrors.Add(1)
-	} else if err = n.layers.transport.WritePacket(packet, out.to); err == nil {
-		n.counters.PacketsOut.Add(1)
-		n.counters.PacketBytesOut.Add(uint64(len(packet)))
+		p.counters.EncodeErrors.Add(1)
+	} else if err = p.layers.transport.WritePacket(packet, out.to); err == nil {
+		p.counters.PacketsOut.Add(1)
+		p.counters.PacketBytesOut.Add(uint64(len(packet)))
 		return packet, nil
 	} else {
-		n.counters.WriteErrors.Add(1)
+		p.counters.WriteErrors.Add(1)
 	}
-	if n.log.debugs() {
-		n.log.debug("sending a packet failed", "to", out.to, "error", err)
+	if p.log.debugs() {
+		p.log.debug("sending a packet failed", "to", out.to, "error", err)
 	}
 	return packet, err
 }

@@ -20,7 +20,7 @@ const limiterCells = 256
 // checked again.
 const messagePause = 5 * time.Millisecond
 
-// rateLimits drop packets, streams and updates that arrive too fast. Any
+// rateLimits drop packets and streams that arrive too fast. Any
 // goroutine may use them.
 type rateLimits struct {
 	members *ratelimit.Limiter // packets of each member
@@ -32,38 +32,45 @@ type rateLimits struct {
 	// messages of each host over streams. Faster ones are not dropped: the
 	// host has to wait.
 	messages *ratelimit.Limiter
-	news     *ratelimit.Limiter // updates for Config.Admit, of all members
-	logs     *ratelimit.Limiter // log records about packets of unknown sources
-	released time.Duration      // when release last looked
+	released time.Duration // when release last looked
 }
 
 // newRateLimits derives all limits from three rates. Each has a burst, the
 // amount that may come at once after a pause.
 func newRateLimits(r Rates) rateLimits {
-	none := ratelimit.Rate{PerSecond: -1}
-	limit := func(perSecond int, share float64, burst int) ratelimit.Rate {
-		if perSecond < 0 {
-			return none
-		}
-		perSecond = max(int(float64(perSecond)*share), 1)
-		return ratelimit.Rate{PerSecond: perSecond, Burst: perSecond * burst}
-	}
-	limiter := func(source, total ratelimit.Rate) *ratelimit.Limiter {
-		return ratelimit.New(ratelimit.Limits{Source: source, Total: total, Cells: limiterCells})
-	}
 	return rateLimits{
-		members: limiter(limit(r.Member, 1, 2), none),
-		unknown: ratelimit.New(ratelimit.Limits{Source: limit(r.Source, 1, 4), Total: limit(r.Source, 10, 2)}),
-		streams: limiter(limit(r.Stream, 1, 2), limit(r.Stream, 4, 2)),
-		syncs:   limiter(limit(r.Stream, 0.2, 10), none),
+		members: newLimiter(rateOf(r.Member, 1, 2), unlimited),
+		unknown: ratelimit.New(ratelimit.Limits{Source: rateOf(r.Source, 1, 4), Total: rateOf(r.Source, 10, 2)}),
+		streams: newLimiter(rateOf(r.Stream, 1, 2), rateOf(r.Stream, 4, 2)),
+		syncs:   newLimiter(rateOf(r.Stream, 0.2, 10), unlimited),
 
-		memberStreams: limiter(limit(r.Stream, 4, 2), none),
-		memberSyncs:   limiter(limit(r.Stream, 1, 4), none),
+		memberStreams: newLimiter(rateOf(r.Stream, 4, 2), unlimited),
+		memberSyncs:   newLimiter(rateOf(r.Stream, 1, 4), unlimited),
 
-		messages: limiter(limit(r.Member, 1, 1), none),
-		news:     limiter(none, limit(r.Source, 1, 4)),
-		logs:     limiter(none, ratelimit.Rate{PerSecond: 1, Burst: 10}),
+		messages: newLimiter(rateOf(r.Member, 1, 1), unlimited),
 	}
+}
+
+// unlimited is a rate that allows everything.
+var unlimited = ratelimit.Rate{PerSecond: -1}
+
+// rateOf returns a share of a rate of Rates, with a burst of that many seconds.
+func rateOf(perSecond int, share float64, burst int) ratelimit.Rate {
+	if perSecond < 0 {
+		return unlimited
+	}
+	perSecond = max(int(float64(perSecond)*share), 1)
+	return ratelimit.Rate{PerSecond: perSecond, Burst: perSecond * burst}
+}
+
+func newLimiter(source, total ratelimit.Rate) *ratelimit.Limiter {
+	return ratelimit.New(ratelimit.Limits{Source: source, Total: total, Cells: limiterCells})
+}
+
+// shed returns the number of events that a limiter has not allowed.
+func shed(l *ratelimit.Limiter) uint64 {
+	s := l.Shed()
+	return s.Source + s.Total
 }
 
 // limiterIdle is the time after which the memory of an unused limiter is freed.
@@ -108,26 +115,10 @@ func (r *rateLimits) allowSync(now time.Duration, from string, member bool) bool
 	return r.syncs.AllowHost(now, from)
 }
 
-// allowUpdates reports whether count updates of an unknown source are within
-// its rate.
-func (r *rateLimits) allowUpdates(now time.Duration, from string, count int) bool {
-	for range count {
-		if !r.unknown.AllowHost(now, from) {
-			return false
-		}
-	}
-	return true
-}
-
 // count stores the numbers of rejections, which the limiters count.
 func (r *rateLimits) count(c *Counters) {
-	rejected := func(l *ratelimit.Limiter) uint64 {
-		s := l.Shed()
-		return s.Source + s.Total
-	}
-	c.MemberRate.Store(rejected(r.members))
-	c.SourceRate.Store(rejected(r.unknown))
-	c.StreamRate.Store(rejected(r.streams) + rejected(r.memberStreams))
-	c.SyncRate.Store(rejected(r.syncs) + rejected(r.memberSyncs))
-	c.AdmitRate.Store(rejected(r.news))
+	c.MemberRate.Store(shed(r.members))
+	c.SourceRate.Store(shed(r.unknown))
+	c.StreamRate.Store(shed(r.streams) + shed(r.memberStreams))
+	c.SyncRate.Store(shed(r.syncs) + shed(r.memberSyncs))
 }

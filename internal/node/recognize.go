@@ -25,7 +25,7 @@ func (n *Node) recognize(ctx context.Context, s seed, dialTime time.Duration) er
 		return nil
 	}
 	if n.layers.guest != nil { // responses have no name there, but only its target responds to a ping
-		_, err := n.askWithin(ctx, dialTime, s.addr, &wire.Message{Kind: protocol.Ping, Sender: n.sender(), Target: s.member})
+		_, err := n.port.ask(ctx, dialTime, s.addr, &wire.Message{Kind: protocol.Ping, Sender: n.directory.Sender(), Target: s.member})
 		return err
 	}
 	name, err := n.nameAt(ctx, s.addr, dialTime)
@@ -47,8 +47,8 @@ func (n *Node) nameAt(ctx context.Context, addr string, dialTime time.Duration) 
 		n.runOnce(func() {
 			a := answer{err: errNotReturned}
 			defer func() { answers <- a }()
-			request := &wire.Message{Kind: protocol.Compare, Sender: n.sender(), Payload: knockDigests}
-			response, err := n.askWithin(ctx, dialTime, addr, request)
+			request := &wire.Message{Kind: protocol.Compare, Sender: n.directory.Sender(), Payload: knockDigests}
+			response, err := n.port.ask(ctx, dialTime, addr, request)
 			if a.err = err; err == nil {
 				a.by = strings.Clone(response.Sender.Name)
 			}

@@ -78,7 +78,7 @@ const rejectTime = 100 * time.Millisecond
 
 // reject tells the peer of a stream why its request got no response, if err is
 // one of causes. A replay is an attack, and gets none at all.
-func (n *Node) reject(conn net.Conn, err error) {
+func (p *port) reject(conn net.Conn, err error) {
 	if errors.Is(err, envelope.ErrReplay) {
 		return
 	}
@@ -88,7 +88,7 @@ func (n *Node) reject(conn net.Conn, err error) {
 			endFrame(frame)
 			_ = conn.SetWriteDeadline(time.Now().Add(rejectTime))
 			if _, err := conn.Write(frame); err == nil {
-				n.counters.StreamBytesOut.Add(uint64(len(frame)))
+				p.counters.StreamBytesOut.Add(uint64(len(frame)))
 			}
 			return
 		}
@@ -128,8 +128,9 @@ func findCause(err error) *cause {
 	return nil
 }
 
-// explain returns the text and the remedy, with the settings of this node.
-func (c *cause) explain(n *Node) string {
-	return strings.NewReplacer("$cluster", fmt.Sprintf("%q", n.cfg.Cluster), "$name", fmt.Sprintf("%q", n.directory.Self())).
+// explain returns the text and the remedy, with the cluster and the name of
+// this node.
+func (c *cause) explain(cluster, name string) string {
+	return strings.NewReplacer("$cluster", fmt.Sprintf("%q", cluster), "$name", fmt.Sprintf("%q", name)).
 		Replace(c.text + "; " + c.remedy)
 }

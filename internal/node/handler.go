@@ -1,0 +1,117 @@
+package node
+
+import (
+	"context"
+	"time"
+
+	"github.com/swim-go/swim/internal/protocol"
+	"github.com/swim-go/swim/wire"
+)
+
+// This file is the Node's side of the interface handler: the way from the
+// goroutines of the port to the one that has the turn.
+
+// admitPacket reports whether a packet passes Config.Merge and Config.Admit.
+func (n *Node) admitPacket(in *inbound, now time.Duration) bool {
+	if !n.mayCompare(&in.msg) {
+		n.counters.Unexpected.Add(1)
+		return false
+	}
+	if n.cfg.Machine.Admit == nil {
+		return true
+	}
+	// To check a credential can take longer than all else about an update.
+	if in.unknown && !n.port.allowUpdates(now, in.from.Addr, len(in.msg.Updates)) {
+		return false
+	}
+	if !n.limitNews(&in.msg, now) {
+		return false
+	}
+	err := n.vetSender(&in.msg)
+	if err != nil && in.msg.Kind == protocol.SyncReply { // it ends the join, as it does over a stream
+		n.failed(failure{seq: in.msg.Seq, kind: protocol.Sync, stream: true, err: err})
+	}
+	return err == nil
+}
+
+// takePacket processes a packet at once, or queues it for the loop.
+func (n *Node) takePacket(in *inbound) bool {
+	if n.receiveNow(in) {
+		return true
+	}
+	select {
+	case n.inbox <- in:
+		return true
+	case <-n.closing:
+		return false
+	}
+}
+
+// receiveNow processes a packet in the goroutine that has read it, if the loop
+// waits. Most packets are pings and acks, and to wake another goroutine costs more
+// than to process them. It returns false if the packet has to go through the inbox.
+func (n *Node) receiveNow(in *inbound) bool {
+	if len(n.inbox) > 0 || !n.turn.TryLock() { // earlier packets come first
+		return false
+	}
+	returned := false
+	defer func() {
+		if !returned { // a layer has ended this goroutine in the middle of an input
+			n.stop(errLoopEnded)
+		}
+		n.turn.Unlock()
+	}()
+	if n.context.Err() == nil {
+		n.receive(in)
+		n.arm()
+	}
+	returned = true
+	return true
+}
+
+// submit gives a message from a stream to the loop and returns the response, or
+// nil if there is none.
+func (n *Node) submit(ctx context.Context, in *inbound) (*wire.Message, error) {
+	if err := n.vetSender(&in.msg); err != nil {
+		return nil, err
+	}
+	n.vet(&in.msg)
+	if refusal := n.refuseMerge(ctx, &in.msg); refusal != nil {
+		return refusal, nil
+	}
+	select {
+	case n.inbox <- in:
+	case <-n.closing:
+		return nil, ErrClosed
+	}
+	select {
+	case response := <-in.reply:
+		return response, nil
+	case <-n.closing:
+		return nil, ErrClosed
+	}
+}
+
+// unanswered returns why the Machines have not responded to a request, or nil
+// if that is not known.
+func (n *Node) unanswered(request *wire.Message) error {
+	switch {
+	case request.Sender.Name == n.directory.Self():
+		return errNamesake
+	case request.Kind == protocol.User && n.busy():
+		return errSlowDelegate
+	case request.Kind == protocol.Watch:
+		return errWatch
+	case request.Kind == protocol.UserState && n.cfg.Machine.MaxStateBytes == 0:
+		return errStateless
+	}
+	return nil
+}
+
+// failed tells the loop of a failure.
+func (n *Node) failed(f failure) {
+	select {
+	case n.failures <- f:
+	case <-n.closing:
+	}
+}

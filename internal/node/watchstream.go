@@ -1,0 +1,221 @@
+package node
+
+import (
+	"context"
+	"errors"
+	"io"
+	"net"
+	"os"
+	"sync"
+	"time"
+
+	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/protocol"
+	"github.com/swim-go/swim/internal/sockerr"
+	"github.com/swim-go/swim/internal/watch"
+	"github.com/swim-go/swim/wire"
+)
+
+// A watch is an idle stream whose end shows that a process has ended; see
+// package watch. Such streams have a budget of their own.
+
+const (
+	// maxWatchers is the maximum number of members that watch this node. On
+	// average there are three, and five times as many after many have joined.
+	maxWatchers = 32
+	// goodbye is the byte that a node sends before it closes a watch on
+	// purpose.
+	goodbye = 'b'
+)
+
+// keepAlive keeps the entry of an idle stream in firewalls and address
+// translators. Those of large clouds forget one after 350 seconds or more.
+var keepAlive = net.KeepAliveConfig{Enable: true, Idle: 2 * time.Minute, Interval: 10 * time.Second, Count: 3}
+
+// greet opens a stream for an action, and returns it if the process responds
+// within the time limit.
+func (p *port) greet(a watch.Action, self wire.Sender, limit time.Duration) (greeted net.Conn, result watch.Result, epoch uint64) {
+	ctx, cancel := context.WithTimeout(p.context, limit)
+	defer cancel()
+	conn, err := p.layers.streams.DialStream(ctx, a.Addr)
+	if err != nil {
+		return nil, dialResult(ctx, err), 0
+	}
+	stop := context.AfterFunc(ctx, func() { _ = conn.Close() })
+	epoch, err = p.askGreeting(ctx, conn, a, self)
+	if !stop() || err != nil {
+		_ = conn.Close()
+		return nil, greetResult(ctx, err), 0
+	}
+	if c, ok := conn.(interface {
+		SetKeepAliveConfig(net.KeepAliveConfig) error
+	}); ok {
+		_ = c.SetKeepAliveConfig(keepAlive)
+	}
+	return conn, watch.Greeted, epoch
+}
+
+// askGreeting says which process this node wants to watch, and returns the epoch
+// of the one that responds.
+func (p *port) askGreeting(ctx context.Context, conn net.Conn, a watch.Action, self wire.Sender) (epoch uint64, err error) {
+	request := &wire.Message{Kind: protocol.Watch, Seq: max(a.ID, 1), Target: a.Name, Sender: self}
+	*protocol.TargetEpoch(request) = a.Epoch
+	if a.Kind == watch.Greet {
+		*protocol.WatchPurpose(request) = protocol.GreetingOnly
+	}
+	message, err := p.encodeFrame(ctx, request)
+	if err == nil {
+		err = p.writeFrame(conn, message)
+	}
+	if err != nil {
+		return 0, err
+	}
+	frame, err := p.readFrame(conn)
+	if err != nil {
+		return 0, err
+	}
+	defer frame.free()
+	if err := rejectionIn(frame.first()); err != nil {
+		return 0, err
+	}
+	from := core.Path{Addr: a.Addr, Stream: true, Identity: peerIdentity(conn)}
+	err = p.withMessage(ctx, frame, from, func(in *inbound) error {
+		if in.msg.Kind != protocol.Watched || in.msg.Sender.Name != a.Name || protocol.CheckMessage(&in.msg) != nil ||
+			p.layers.identifies && from.Identity != "" && from.Identity != a.Name {
+			return errRejected
+		}
+		epoch = in.msg.Sender.Epoch
+		return nil
+	})
+	return epoch, err
+}
+
+func dialResult(ctx context.Context, err error) watch.Result {
+	switch {
+	case refused(err):
+		return watch.Refused
+	case ctx.Err() != nil, sockerr.Of(err) == sockerr.Unreachable:
+		return watch.Silent
+	}
+	return watch.Unable
+}
+
+func greetResult(ctx context.Context, err error) watch.Result {
+	c := findCause(err)
+	switch {
+	case c != nil && c.err == errWatch: // perhaps by another process
+		return watch.Dropped
+	case errors.Is(err, errRejected): // by a process, which lives
+		return watch.Rejected
+	case ctx.Err() != nil:
+		return watch.Hung
+	}
+	return watch.Dropped
+}
+
+// endOf waits until the other side of a watch closes it, or it has to be renewed.
+func endOf(conn net.Conn) watch.End {
+	if end := expiry(conn); !end.IsZero() {
+		// Well before the other side ends it: after a goodbye, the member
+		// would not be watched for a while.
+		_ = conn.SetReadDeadline(end.Add(-time.Until(end) / 3))
+	}
+	var b [1]byte
+	switch n, err := conn.Read(b[:]); {
+	case n == 1 && b[0] == goodbye:
+		return watch.Goodbye
+	case errors.Is(err, io.EOF):
+		return watch.FIN
+	case errors.Is(err, os.ErrDeadlineExceeded):
+		return watch.Expired
+	}
+	return watch.Reset
+}
+
+// expiry returns the time by which the peer of a stream has to be verified again,
+// or the zero time.
+func expiry(conn net.Conn) time.Time {
+	if c, ok := conn.(interface{ Expires() time.Time }); ok {
+		return c.Expires()
+	}
+	return time.Time{}
+}
+
+// hold keeps the stream of a watcher open until one of the two nodes ends, or
+// the stream expires.
+func (p *port) hold(watcher string, conn net.Conn) {
+	defer closeWith(p.context, conn)()
+	_ = conn.SetDeadline(expiry(conn))
+	if p.watchers.enter(watcher, conn) {
+		defer p.watchers.leave(watcher, conn)
+		defer context.AfterFunc(p.watchers.dismissed, func() { dismiss(conn) })()
+		var b [1]byte
+		_, _ = conn.Read(b[:]) // the watcher sends nothing
+	} else {
+		p.counters.WatchesFull.Add(1)
+	}
+	_ = conn.SetWriteDeadline(time.Now().Add(rejectTime))
+	_, _ = conn.Write([]byte{goodbye})
+}
+
+// dismissWatcher closes the stream of a member that has gone. If its host has
+// vanished, nothing else would. If it lives, a stream that ends without a
+// goodbye would be the end of this node.
+func (p *port) dismissWatcher(name string) { p.watchers.dismiss(name) }
+
+// dismissWatchers says goodbye to all watchers, also to later ones: this node
+// leaves, so the end of its process is no crash.
+func (p *port) dismissWatchers() { p.watchers.dismissAll() }
+
+// watchers has the streams of the members that watch this node.
+type watchers struct {
+	dismissed  context.Context // ends with dismissAll
+	dismissAll context.CancelFunc
+
+	mu     sync.Mutex
+	byName map[string]net.Conn
+}
+
+func newWatchers() *watchers {
+	w := new(watchers)
+	w.dismissed, w.dismissAll = context.WithCancel(context.Background())
+	return w
+}
+
+// enter adds a stream. It replaces an earlier one of the same member, so that a
+// host that repeats requests does not use up the budget.
+func (w *watchers) enter(name string, conn net.Conn) bool {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	before := w.byName[name]
+	if before == nil && len(w.byName) >= maxWatchers {
+		return false
+	}
+	if before != nil {
+		dismiss(before)
+	}
+	if w.byName == nil {
+		w.byName = make(map[string]net.Conn)
+	}
+	w.byName[name] = conn
+	return true
+}
+
+func (w *watchers) leave(name string, conn net.Conn) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if w.byName[name] == conn {
+		delete(w.byName, name)
+	}
+}
+
+func (w *watchers) dismiss(name string) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if conn := w.byName[name]; conn != nil {
+		dismiss(conn)
+	}
+}
+
+// dismiss lets hold say goodbye and close a stream.
+func dismiss(conn net.Conn) { _ = conn.SetReadDeadline(time.Unix(1, 0)) }

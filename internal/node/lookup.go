@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim/internal/address"
+	"github.com/swim-go/swim/internal/directory"
 	"github.com/swim-go/swim/internal/secret"
 )
 
@@ -25,6 +26,15 @@ const (
 	batchTime = 100 * time.Millisecond
 )
 
+// resolver turns seeds into the addresses of other nodes.
+type resolver struct {
+	transport Transport
+	directory *directory.Directory
+	bindsAll  bool // Config.BindsAll
+}
+
+func (n *Node) resolver() resolver { return resolver{n.layers.transport, n.directory, n.cfg.BindsAll} }
+
 // lookedUp is the result for the seed with an index.
 type lookedUp struct {
 	index int
@@ -35,13 +45,13 @@ type lookedUp struct {
 // resolve yields the addresses of all seeds, without repetitions and our own.
 // They come in batches, so that a slow name neither delays the others nor has to
 // be given up for them.
-func (n *Node) resolve(ctx context.Context, texts []string) iter.Seq2[[]seed, []error] {
+func (r resolver) resolve(ctx context.Context, texts []string) iter.Seq2[[]seed, []error] {
 	texts = slices.DeleteFunc(slices.Clone(texts), func(text string) bool { return text == "" })
 	return func(yield func([]seed, []error) bool) {
 		results, places := make(chan lookedUp, len(texts)), make(chan struct{}, maxLookups)
 		for i, text := range texts {
 			go func() {
-				addrs, err := n.lookUpSeed(ctx, text, places)
+				addrs, err := r.lookUpSeed(ctx, text, places)
 				results <- lookedUp{i, addrs, err}
 			}()
 		}
@@ -49,14 +59,14 @@ func (n *Node) resolve(ctx context.Context, texts []string) iter.Seq2[[]seed, []
 		for pending := len(texts); pending > 0; {
 			var found []seed
 			var problems []error
-			for _, r := range nextBatch(results, pending) {
+			for _, result := range nextBatch(results, pending) {
 				pending--
-				text := texts[r.index]
-				if r.err != nil {
-					problems = append(problems, seedError{fmt.Errorf("seed %q: %w", secret.Hide(text), r.err), nowhere})
+				text := texts[result.index]
+				if result.err != nil {
+					problems = append(problems, seedError{fmt.Errorf("seed %q: %w", secret.Hide(text), result.err), nowhere})
 				}
-				for _, addr := range r.addrs {
-					if seen[addr] || n.isOwn(addr) {
+				for _, addr := range result.addrs {
+					if seen[addr] || r.isOwn(addr) {
 						continue
 					}
 					if len(seen) == maxSeedAddrs {
@@ -93,8 +103,8 @@ func nextBatch(results <-chan lookedUp, pending int) []lookedUp {
 
 // lookUpSeed returns the addresses of a seed. A host name takes one of the places
 // meanwhile.
-func (n *Node) lookUpSeed(ctx context.Context, text string, places chan struct{}) ([]string, error) {
-	if !isIPPort(n.layers.transport.Addr()) {
+func (r resolver) lookUpSeed(ctx context.Context, text string, places chan struct{}) ([]string, error) {
+	if !isIPPort(r.transport.Addr()) {
 		return []string{text}, nil
 	}
 	if err := CheckSeed(text); err != nil {
@@ -112,14 +122,14 @@ func (n *Node) lookUpSeed(ctx context.Context, text string, places chan struct{}
 }
 
 // isOwn reports whether a packet to addr would come to this node.
-func (n *Node) isOwn(addr string) bool {
-	bound := n.layers.transport.Addr()
-	if addr == n.directory.Local().Addr || addr == bound {
+func (r resolver) isOwn(addr string) bool {
+	bound := r.transport.Addr()
+	if addr == r.directory.Local().Addr || addr == bound {
 		return true
 	}
 	to, err := netip.ParseAddrPort(addr)
 	own, err2 := netip.ParseAddrPort(bound)
-	if !n.cfg.BindsAll || err != nil || err2 != nil || to.Port() != own.Port() {
+	if !r.bindsAll || err != nil || err2 != nil || to.Port() != own.Port() {
 		return false
 	}
 	if to.Addr().IsLoopback() {

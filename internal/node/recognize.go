@@ -75,6 +75,18 @@ func (n *Node) nameAt(ctx context.Context, addr string, dialTime time.Duration) 
 	return "", problem
 }
 
+// knock asks whether a node runs at addr. The answer has its name.
+func (n *Node) knock(ctx context.Context, addr string, responded chan<- answer) error {
+	return n.input(ctx, func(now time.Duration) {
+		seq := n.machine.Knock(now, addr)
+		n.machine.Packets()[0].Msg.Payload = knockDigests
+		n.answers[seq] = waiter{ended: responded}
+		time.AfterFunc(knocks*max(knockInterval, n.cfg.Machine.ProbeTimeout), func() {
+			_ = n.do(n.context, func(time.Duration) { delete(n.answers, seq) })
+		})
+	})
+}
+
 // knockDigests is the payload of a comparison that only asks for a response. In a
 // packet, that has at most three times the size of its request, so this leaves
 // room for the longest name, also after compression. It is read-only.

@@ -5,11 +5,13 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"math/rand/v2"
 	"slices"
 	"sync/atomic"
 	"time"
 
 	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/directory"
 	"github.com/swim-go/swim/internal/protocol"
 )
 
@@ -41,12 +43,24 @@ const (
 
 var errDiscoverBusy = errors.New("swim: the previous call of Config.Discover has not returned")
 
+// seekingNode is all that a seeker knows of its node.
+type seekingNode interface {
+	situation() situation
+	newContact(enough int, how joining) *contact
+}
+
 // seeker contacts seeds in the background: when the node has started, when it
 // has no other live members or is isolated, and otherwise, rarely, a seed where
 // no live member is. The last merges clusters that were formed apart: two nodes
 // that are each other's seeds would otherwise never look at a third.
 type seeker struct {
-	node     *Node
+	*goroutines
+	node      seekingNode
+	resolver  resolver
+	directory *directory.Directory
+	random    *rand.Rand
+	counters  *Counters
+
 	seeds    []string                                // Config.Seeds
 	discover func(context.Context) ([]string, error) // Config.Discover, or nil
 	snapshot *snapshot                               // or nil
@@ -61,16 +75,17 @@ type seeker struct {
 	tried, only atomic.Bool
 }
 
-func newSeeker(n *Node) *seeker {
+func (n *Node) newSeeker() *seeker {
 	return &seeker{
-		node: n, seeds: n.cfg.Seeds, discover: n.cfg.Discover, snapshot: n.snapshot,
+		goroutines: &n.goroutines, node: n, resolver: n.resolver(), directory: n.directory, random: n.random, counters: &n.counters,
+		seeds: n.cfg.Seeds, discover: n.cfg.Discover, snapshot: n.snapshot,
 		interval: n.cfg.Timing.SeedInterval, calling: make(chan struct{}, 1),
 	}
 }
 
-// run contacts seeds until the node closes or has left, or, if the interval is
+// seek contacts seeds until the node closes or has left, or, if the interval is
 // negative, until it has found another member.
-func (s *seeker) run() {
+func (s *seeker) seek() {
 	// Until a seed has accepted this node, other members that have joined it
 	// may be as lost as it is: the seeds may start a little later.
 	pause, quiet, was, settled := minSeekPause, false, connected, false
@@ -79,7 +94,7 @@ func (s *seeker) run() {
 		most = core.LAN().SeedInterval
 	}
 	for {
-		now := s.situation()
+		now := s.node.situation()
 		switch {
 		case now == departed || now == connected && s.interval < 0:
 			return
@@ -94,13 +109,13 @@ func (s *seeker) run() {
 		}
 		was = now
 		wait := most
-		if now = s.situation(); now == alone || now == isolated || !settled {
+		if now = s.node.situation(); now == alone || now == isolated || !settled {
 			wait = min(pause, most)
 			pause = min(2*pause, most)
 		} else {
 			pause = minSeekPause
 		}
-		if !sleep(between(s.node.random, wait*3/4, wait*3/4+wait/2), s.node.closing) {
+		if !sleep(between(s.random, wait*3/4, wait*3/4+wait/2), s.closing) {
 			return
 		}
 	}
@@ -116,8 +131,8 @@ const (
 	connected                      // none of these
 )
 
-func (s *seeker) situation() (now situation) {
-	n := s.node
+// situation asks the loop for the situation of this node.
+func (n *Node) situation() (now situation) {
 	err := n.do(n.context, func(time.Duration) {
 		switch {
 		case n.hasLeft():
@@ -141,7 +156,7 @@ func (s *seeker) situation() (now situation) {
 // set.
 func (s *seeker) findCluster(quiet bool) bool {
 	defer s.tried.Store(true)
-	ctx, cancel := context.WithTimeout(s.node.context, seedTimeout)
+	ctx, cancel := context.WithTimeout(s.context, seedTimeout)
 	defer cancel()
 	found, problems := s.lookUp(ctx)
 	remembered := s.remembered(ctx, found)
@@ -151,12 +166,12 @@ func (s *seeker) findCluster(quiet bool) bool {
 	accepted, failed := s.contact(ctx, alternate(found, remembered, maxSeedAddrs))
 	switch {
 	case accepted > 0:
-		s.node.log.info("joined the cluster", "seeds", accepted)
+		s.log.info("joined the cluster", "seeds", accepted)
 		if len(problems) > 0 {
-			s.node.log.warn("some seeds cannot be used", "error", summarize(problems))
+			s.log.warn("some seeds cannot be used", "error", summarize(problems))
 		}
-	case !quiet && s.node.context.Err() == nil:
-		s.node.log.warn("no seed accepted this node, retrying", "error", summarize(append(problems, failed...)))
+	case !quiet && s.context.Err() == nil:
+		s.log.warn("no seed accepted this node, retrying", "error", summarize(append(problems, failed...)))
 	}
 	return accepted > 0
 }
@@ -164,14 +179,14 @@ func (s *seeker) findCluster(quiet bool) bool {
 // lookAround contacts one of the seeds where no live member is, if it is this
 // node's turn.
 func (s *seeker) lookAround() {
-	if len(s.seeds) == 0 && s.discover == nil || s.node.random.IntN(max(s.node.directory.Live(), 1)) >= seekShare {
+	if len(s.seeds) == 0 && s.discover == nil || s.random.IntN(max(s.directory.Live(), 1)) >= seekShare {
 		return
 	}
-	ctx, cancel := context.WithTimeout(s.node.context, seedTimeout)
+	ctx, cancel := context.WithTimeout(s.context, seedTimeout)
 	defer cancel()
 	found, problems := s.lookUp(ctx)
 	live := make(map[string]bool)
-	for _, m := range s.node.directory.List() {
+	for _, m := range s.directory.List() {
 		live[m.Addr] = live[m.Addr] || protocol.Live(m.State)
 	}
 	for _, f := range found {
@@ -181,8 +196,8 @@ func (s *seeker) lookAround() {
 			break
 		}
 	}
-	if len(problems) > 0 && s.node.log.debugs() {
-		s.node.log.debug("seeds without a live member", "error", errors.Join(problems...))
+	if len(problems) > 0 && s.log.debugs() {
+		s.log.debug("seeds without a live member", "error", errors.Join(problems...))
 	}
 }
 
@@ -204,7 +219,7 @@ func (s *seeker) contact(ctx context.Context, seeds []seed) (accepted int, probl
 		}
 	}
 	s.waited = waited
-	c := &s.node.counters
+	c := s.counters
 	c.SeedsAsked.Add(uint64(accepted + len(problems)))
 	c.SeedsSilent.Add(uint64(len(problems)))
 	return accepted, problems
@@ -243,11 +258,11 @@ func (s *seeker) resolve(ctx context.Context, texts []string) (found []seed, pro
 	ctx, cancel := context.WithTimeout(ctx, seedTimeout/2) // a silent name must leave time for the others
 	defer cancel()
 	texts = slices.Clone(texts)
-	s.node.random.Shuffle(len(texts), func(i, j int) { texts[i], texts[j] = texts[j], texts[i] })
-	for seeds, failed := range s.node.resolve(ctx, texts[:min(len(texts), maxSeedAddrs)]) {
+	s.random.Shuffle(len(texts), func(i, j int) { texts[i], texts[j] = texts[j], texts[i] })
+	for seeds, failed := range s.resolver.resolve(ctx, texts[:min(len(texts), maxSeedAddrs)]) {
 		found, problems = append(found, seeds...), append(problems, failed...)
 	}
-	s.node.random.Shuffle(len(found), func(i, j int) { found[i], found[j] = found[j], found[i] })
+	s.random.Shuffle(len(found), func(i, j int) { found[i], found[j] = found[j], found[i] })
 	return found, problems
 }
 
@@ -265,7 +280,7 @@ func (s *seeker) callDiscover(ctx context.Context) ([]string, error) {
 		return nil, errDiscoverBusy
 	}
 	var texts []string
-	called := s.node.log.call("Config.Discover", func() (err error) {
+	called := s.log.call("Config.Discover", func() (err error) {
 		defer func() { <-s.calling }()
 		ctx, cancel := context.WithTimeout(ctx, discoverTimeout)
 		defer cancel()

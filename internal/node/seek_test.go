@@ -23,7 +23,7 @@ func TestTooManySeeds(t *testing.T) {
 	}
 	n := startNode(t, "a", tr)
 	// Apart from the node's own, which calls Discover when it likes.
-	s := newSeeker(n)
+	s := n.newSeeker()
 	s.discover = func(context.Context) ([]string, error) { return seeds, nil }
 	seen := make(map[string]bool)
 	for range 4 {

@@ -38,7 +38,7 @@ func (n *Node) joined(e *core.Event) {
 	if _, waits := n.answers[e.Seq]; waits {
 		n.answer(e.Seq, answer{by: e.By})
 	} else if m, ok := n.directory.Member(e.By); ok {
-		n.exchangeState(m, true)
+		n.states.begin(m, true)
 	}
 }
 

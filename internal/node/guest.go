@@ -92,7 +92,7 @@ func (n *Node) guestState(join bool) (own []byte) {
 	ctx, cancel := context.WithTimeout(n.context, n.cfg.StreamTimeout/stateShare)
 	defer cancel()
 	var state []byte
-	err := n.awaitStateCall(ctx, func(d *Delegate) { state = slices.Clone(d.LocalState(join)) })
+	err := n.delivery.awaitStateCall(ctx, func(d *Delegate) { state = slices.Clone(d.LocalState(join)) })
 	if err != nil || len(state) > guest.MaxStateBytes {
 		if err == nil {
 			n.counters.StatesOversized.Add(1)
@@ -112,21 +112,9 @@ func (n *Node) mergeGuestState(from string, state []byte, join bool) {
 	if !ok { // it has just joined, or its list does not tell its name
 		member = wire.Member{Name: from, State: wire.Alive}
 	}
-	if err := n.awaitStateCall(ctx, func(d *Delegate) { d.MergeState(&member, state, join) }); err != nil {
+	if err := n.delivery.awaitStateCall(ctx, func(d *Delegate) { d.MergeState(&member, state, join) }); err != nil {
 		n.log.warn("the state of a member was not merged", "from", from, "error", err)
 		return
 	}
 	n.counters.StatesMerged.Add(1)
-}
-
-// awaitStateCall calls the StateDelegate, and waits while its queue is full. The
-// other protocol has no request to retry, so the join would succeed without the
-// state.
-func (n *Node) awaitStateCall(ctx context.Context, call func(*Delegate)) error {
-	for {
-		err := n.delivery.callState(ctx, call)
-		if !errors.Is(err, errDelegateBusy) || !sleep(minBusyPause, ctx.Done()) {
-			return err
-		}
-	}
 }

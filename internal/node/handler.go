@@ -13,21 +13,10 @@ import (
 
 // admitPacket reports whether a packet passes Config.Merge and Config.Admit.
 func (n *Node) admitPacket(in *inbound, now time.Duration) bool {
-	if !n.mayCompare(&in.msg) {
-		n.counters.Unexpected.Add(1)
+	if !n.admission.limitPacket(in, now) {
 		return false
 	}
-	if n.cfg.Machine.Admit == nil {
-		return true
-	}
-	// To check a credential can take longer than all else about an update.
-	if in.unknown && !n.port.allowUpdates(now, in.from.Addr, len(in.msg.Updates)) {
-		return false
-	}
-	if !n.limitNews(&in.msg, now) {
-		return false
-	}
-	err := n.vetSender(&in.msg)
+	err := n.admission.vetSender(&in.msg)
 	if err != nil && in.msg.Kind == protocol.SyncReply { // it ends the join, as it does over a stream
 		n.failed(failure{seq: in.msg.Seq, kind: protocol.Sync, stream: true, err: err})
 	}
@@ -72,11 +61,11 @@ func (n *Node) receiveNow(in *inbound) bool {
 // submit gives a message from a stream to the loop and returns the response, or
 // nil if there is none.
 func (n *Node) submit(ctx context.Context, in *inbound) (*wire.Message, error) {
-	if err := n.vetSender(&in.msg); err != nil {
+	if err := n.admission.vetSender(&in.msg); err != nil {
 		return nil, err
 	}
-	n.vet(&in.msg)
-	if refusal := n.refuseMerge(ctx, &in.msg); refusal != nil {
+	n.admission.vet(&in.msg)
+	if refusal := n.admission.refuseMerge(ctx, &in.msg); refusal != nil {
 		return refusal, nil
 	}
 	select {
@@ -106,6 +95,11 @@ func (n *Node) unanswered(request *wire.Message) error {
 		return errStateless
 	}
 	return nil
+}
+
+// fillState completes a response with the state of the StateDelegate.
+func (n *Node) fillState(ctx context.Context, response *wire.Message) error {
+	return n.states.fill(ctx, response)
 }
 
 // failed tells the loop of a failure.

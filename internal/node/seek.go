@@ -77,7 +77,7 @@ type seeker struct {
 
 func (n *Node) newSeeker() *seeker {
 	return &seeker{
-		goroutines: &n.goroutines, node: n, resolver: n.resolver(), directory: n.directory, random: n.random, counters: &n.counters,
+		goroutines: n.goroutines, node: n, resolver: n.resolver(), directory: n.directory, random: n.random, counters: n.counters,
 		seeds: n.cfg.Seeds, discover: n.cfg.Discover, snapshot: n.snapshot,
 		interval: n.cfg.Timing.SeedInterval, calling: make(chan struct{}, 1),
 	}

@@ -1,6 +1,6 @@
 // Package directory has the members of a cluster as the users of a node read
-// them, and tells subscribers of their changes. The node passes it the events of
-// its Machine; any goroutine may read.
+// them, and tells subscribers of their changes. The node passes it the events
+// of its Machine; any goroutine may read.
 package directory
 
 import (
@@ -77,8 +77,8 @@ func (e *entry) member() wire.Member {
 }
 
 // New returns a directory with this node as its only member. anyPort reports
-// that the packets of a member come from any port of its host. share returns the
-// Machine's copy of an identity; only New and Apply call it.
+// that the packets of a member come from any port of its host. share returns
+// the Machine's copy of an identity; only New and Apply call it.
 func New(self wire.Member, anyPort bool, share func(core.Identity) *core.Identity) *Directory {
 	d := &Directory{
 		self:    self.Name,

@@ -74,8 +74,8 @@ func (d *Directory) List() []wire.Member {
 	return d.sorted
 }
 
-// Read calls f with all members, sorted by name, their numbers by state, and the
-// lock held.
+// Read calls f with all members, sorted by name, their numbers by state, and
+// the lock held.
 func (d *Directory) Read(f func([]wire.Member, Counts)) {
 	d.mu.Lock()
 	defer d.mu.Unlock()

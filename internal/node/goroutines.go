@@ -14,14 +14,14 @@ type goroutines struct {
 	log     *asyncLogger
 }
 
-// newGoroutines also returns the function that tells them to end.
+// newGoroutines returns an empty group, and the function that tells it to end.
 func newGoroutines(log *asyncLogger) (*goroutines, context.CancelFunc) {
 	ctx, cancel := context.WithCancel(context.Background())
 	return &goroutines{context: ctx, closing: ctx.Done(), log: log}, cancel
 }
 
-// run runs f in a goroutine of the node. If a layer ends that goroutine, f is run
-// again.
+// run runs f in a goroutine of the node. If a layer ends that goroutine, f is
+// run again.
 func (g *goroutines) run(f func()) {
 	g.runOnce(f, func() {
 		sleep(minPause, g.closing)

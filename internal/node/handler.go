@@ -8,7 +8,7 @@ import (
 	"github.com/swim-go/swim/wire"
 )
 
-// This file is the Node's side of the interface handler: the way from the
+// A Node is the handler of its port. These methods are the way from the
 // goroutines of the port to the one that has the turn.
 
 // admitPacket reports whether a packet passes Config.Merge and Config.Admit.
@@ -37,8 +37,9 @@ func (n *Node) takePacket(in *inbound) bool {
 }
 
 // receiveNow processes a packet in the goroutine that has read it, if the loop
-// waits. Most packets are pings and acks, and to wake another goroutine costs more
-// than to process them. It returns false if the packet has to go through the inbox.
+// waits. Most packets are pings and acks, and to wake another goroutine costs
+// more than to process them. It returns false if the packet has to go through
+// the inbox.
 func (n *Node) receiveNow(in *inbound) bool {
 	if len(n.inbox) > 0 || !n.turn.TryLock() { // earlier packets come first
 		return false

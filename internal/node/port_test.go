@@ -96,9 +96,9 @@ func pathToLoop(t reflect.Type, seen map[reflect.Type]bool) string {
 	return ""
 }
 
-// The port is no package, so the compiler does not guard its border. Its methods
-// must not get a Node or a Machine as an argument or by a type assertion, and
-// other code must not use its fields.
+// The port is no package, so the compiler does not guard its border. Its
+// methods must not get a Node or a Machine as an argument or by a type
+// assertion, and other code must not use its fields.
 func TestPortKeepsItsBorder(t *testing.T) {
 	files, err := filepath.Glob("*.go")
 	if err != nil {

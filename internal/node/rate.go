@@ -20,8 +20,8 @@ const limiterCells = 256
 // checked again.
 const messagePause = 5 * time.Millisecond
 
-// rateLimits drop packets and streams that arrive too fast. Any
-// goroutine may use them.
+// rateLimits drop packets and streams that arrive too fast. Any goroutine may
+// use them.
 type rateLimits struct {
 	members *ratelimit.Limiter // packets of each member
 	unknown *ratelimit.Limiter // packets of each other host, and of all

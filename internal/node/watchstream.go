@@ -113,7 +113,8 @@ func greetResult(ctx context.Context, err error) watch.Result {
 	return watch.Dropped
 }
 
-// endOf waits until the other side of a watch closes it, or it has to be renewed.
+// endOf waits until the other side of a watch closes it, or it has to be
+// renewed.
 func endOf(conn net.Conn) watch.End {
 	if end := expiry(conn); !end.IsZero() {
 		// Well before the other side ends it: after a goodbye, the member

@@ -100,7 +100,7 @@ func TestDepartureFromEndedMembers(t *testing.T) {
 		for len(over) == 0 && b.m.Deadline() <= end {
 			for _, s := range b.until(b.m.Deadline()) {
 				if s.Stream {
-					b.m.Refused(b.now, s.Msg.Seq)
+					b.m.Unsent(b.now, s.Msg.Seq, core.PortClosed)
 				}
 			}
 			over = b.departed()
@@ -120,7 +120,7 @@ func TestDepartureTriesAgain(t *testing.T) {
 	for b.m.Deadline() < 3*time.Second {
 		for _, s := range b.until(b.m.Deadline()) {
 			if s.Stream {
-				b.m.Unsent(b.now, s.Msg.Seq)
+				b.m.Unsent(b.now, s.Msg.Seq, core.Dropped)
 				streams++
 			}
 		}

@@ -288,7 +288,7 @@ func TestCrowdedStreamsRaiseNoSuspicion(t *testing.T) {
 			for !p.Stream {
 				p = b.next(protocol.Ping)
 			}
-			b.m.Crowded(b.now, p.Msg.Seq)
+			b.m.Unsent(b.now, p.Msg.Seq, core.Crowded)
 			b.collect()
 		}
 		b.among("y", b.now+time.Second)
@@ -314,7 +314,7 @@ func TestCrowdedLastCall(t *testing.T) {
 	for end := b.now + 3*time.Second; b.now < end; ping() {
 		for _, p := range b.until(b.m.Deadline()) {
 			if p.Stream && p.Msg.Target == name {
-				b.m.Crowded(b.now, p.Msg.Seq)
+				b.m.Unsent(b.now, p.Msg.Seq, core.Crowded)
 			}
 		}
 	}

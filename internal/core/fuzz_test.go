@@ -152,7 +152,7 @@ func (b *bench) command(p *script, left *bool) {
 	case 2:
 		b.m.Send(b.now, p.name(), []byte("payload"))
 	case 3:
-		b.m.Unsent(b.now, p.seq(b))
+		b.m.Unsent(b.now, p.seq(b), core.Dropped)
 	case 4:
 		b.m.Abandon(b.now, p.seq(b))
 	case 5:

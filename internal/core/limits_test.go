@@ -200,12 +200,12 @@ func TestUnsentProbeAccusesNobody(t *testing.T) {
 		b := newBench(t)
 		b.meet("b", "c", "d")
 		ping := b.next(protocol.Ping)
-		b.m.Unsent(b.now, ping.Msg.Seq)
+		b.m.Unsent(b.now, ping.Msg.Seq, core.Dropped)
 		b.next(protocol.PingReq) // two relays and a stream
 		for range lost - 1 {
-			b.m.Unsent(b.now, ping.Msg.Seq)
+			b.m.Unsent(b.now, ping.Msg.Seq, core.Dropped)
 		}
-		b.m.Unsent(b.now, ping.Msg.Seq+1) // of another request
+		b.m.Unsent(b.now, ping.Msg.Seq+1, core.Dropped) // of another request
 		b.until(ping.at + time.Second)
 		if accused := b.state("b") == wire.Suspect; accused != (lost < 4) || b.m.Health() == 0 {
 			t.Errorf("%s unsent: accused %v, health %d, %+v", what, accused, b.m.Health(), b.m.Stats())

@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/swim-go/swim/internal/core"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/wire"
 )
@@ -21,7 +22,7 @@ func TestRefusalNeedsManyLostPings(t *testing.T) {
 				switch p := out[0]; {
 				case p.Msg.Kind != protocol.Ping:
 				case p.Stream:
-					b.m.Refused(b.now, p.Msg.Seq)
+					b.m.Unsent(b.now, p.Msg.Seq, core.PortClosed)
 					b.collect()
 					out = append(out, b.packets...)
 				case pings < lost:
@@ -60,7 +61,7 @@ func TestRepeatedPingMeasuresNoRoundTrip(t *testing.T) {
 	b.meet("b")
 	ping := b.next(protocol.Ping)
 	b.next(protocol.Ping) // over a stream
-	b.m.Refused(b.now, ping.Msg.Seq)
+	b.m.Unsent(b.now, ping.Msg.Seq, core.PortClosed)
 	b.ack(ping.Packet)
 	if rtt, _, ok := b.m.RoundTrip("b"); ok || b.m.Stats().ProbesAcked != 1 {
 		t.Errorf("round trip %v after %d acked probes, want none after 1", rtt, b.m.Stats().ProbesAcked)

@@ -148,7 +148,7 @@ func TestLettersAreGivenUp(t *testing.T) {
 		t.Error("one who left is sent to")
 	}
 	seq = b.sendReliable("c")
-	b.m.Unsent(b.now, seq)
+	b.m.Unsent(b.now, seq, core.Dropped)
 	if again := b.next(protocol.User); again.at > b.now+time.Second {
 		t.Errorf("a stream that failed is opened again at %v", again.at)
 	}

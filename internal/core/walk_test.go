@@ -301,7 +301,7 @@ func (w *walk) breakStream(l transit) {
 		delete(x.joins, l.seq)
 		x.m.Abandon(w.now, l.seq)
 	} else {
-		x.m.Unsent(w.now, l.seq)
+		x.m.Unsent(w.now, l.seq, core.Dropped)
 	}
 	w.collect(x, false)
 }

@@ -20,7 +20,7 @@ func reject(s *Sim, rejects func(from, to string) bool) {
 		}
 		seq := p.Msg.Seq
 		s.At(s.Now()+time.Millisecond, func() {
-			n.M.Refused(s.Now(), seq)
+			n.M.Unsent(s.Now(), seq, core.PortClosed)
 			s.settle(n)
 		})
 	}

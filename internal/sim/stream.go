@@ -132,9 +132,9 @@ func (s *Sim) fail(n *Node, l *load) {
 	case st.kind == protocol.Sync:
 		n.M.StreamFailed(now, st.seq)
 	case l.refused:
-		n.M.Refused(now, st.seq)
+		n.M.Unsent(now, st.seq, core.PortClosed)
 	default:
-		n.M.Unsent(now, st.seq)
+		n.M.Unsent(now, st.seq, core.Dropped)
 	}
 	s.settle(n)
 }

@@ -34,7 +34,7 @@ type tracedHost struct {
 	// Each fault is on until a time.
 	noPacketsIn, noPacketsOut, noStreams time.Duration
 	connecting, busy, failing            time.Duration
-	cause                                sendFailure // while failing
+	cause                                core.Cause // while failing
 
 	second  time.Duration // of the last packet
 	packets int           // sent in that second

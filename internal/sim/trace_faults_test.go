@@ -65,7 +65,7 @@ func (t *tracer) mute(n *Node) {
 
 func (t *tracer) failSends(n *Node) {
 	h := t.host(n.Name)
-	h.failing, h.cause = t.end(), oneOf(t, sendFailures...)
+	h.failing, h.cause = t.end(), oneOf(t, causes...)
 	switch t.rng.IntN(4) {
 	case 0:
 		t.cutUntil(n, h.failing)

@@ -126,26 +126,14 @@ func (t *tracer) soon(n *Node, most time.Duration, fn func()) {
 	})
 }
 
-// sendFailure is a reason for which a request was not sent.
-type sendFailure struct {
-	method string
-	// onlyStreams is set if no packet can fail in that way.
-	onlyStreams bool
-	report      func(m *core.Machine, now time.Duration, seq uint32)
-}
-
-// sendFailures has all reasons. Their order is part of the trace.
-var sendFailures = []sendFailure{
-	{"Unsent", false, (*core.Machine).Unsent},
-	{"Unrouted", false, (*core.Machine).Unrouted},
-	{"Crowded", false, (*core.Machine).Crowded},
-	{"Refused", true, (*core.Machine).Refused},
-}
+// causes has all reasons for which a request is not sent. Their order is part of
+// the trace.
+var causes = []core.Cause{core.Dropped, core.Unrouted, core.Crowded, core.PortClosed}
 
 // failSend reports the requests of a failing host as not sent.
 func (t *tracer) failSend(n *Node, p *core.Packet) {
 	h, kind, seq := t.host(n.Name), p.Msg.Kind, p.Msg.Seq
-	if t.s.now >= h.failing || p.Reply || seq == 0 || h.cause.onlyStreams && !p.Stream || t.oneIn(8) {
+	if t.s.now >= h.failing || p.Reply || seq == 0 || h.cause == core.PortClosed && !p.Stream || t.oneIn(8) {
 		return
 	}
 	stream, cause := p.Stream, h.cause
@@ -153,7 +141,7 @@ func (t *tracer) failSend(n *Node, p *core.Packet) {
 		if stream && (kind == protocol.Sync || kind == protocol.Compare) && t.oneIn(2) {
 			ask(t, n, (*core.Machine).StreamFailed, "StreamFailed", seq)
 		} else {
-			doWith(t, n, cause.report, cause.method, seq)
+			t.do(n, func(m *core.Machine, now time.Duration) { m.Unsent(now, seq, cause) }, "Unsent", seq, cause)
 		}
 	})
 }

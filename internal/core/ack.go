@@ -9,8 +9,6 @@ import (
 	"github.com/swim-go/swim/wire"
 )
 
-// The responses to probes, and the reports of requests that were not sent.
-
 // receiveAck processes the response to a ping: of the pending probe, for
 // another member, or about the departure.
 func (m *Machine) receiveAck(from Path, msg *wire.Message) {
@@ -99,79 +97,5 @@ func (m *Machine) noteLate(from Path, seq uint32) {
 	m.stats.MessagesLate++
 	if !from.Stream {
 		m.health.NoteLate(seq)
-	}
-}
-
-// Refused reports that the host of the receiver refused the stream for the
-// request with number seq. So the host is up, and no process listens there. It
-// replaces Unsent.
-func (m *Machine) Refused(now time.Duration, seq uint32) {
-	m.begin(now)
-	m.departure.failNotice(seq, true)
-	if p := m.probes.find(seq); p != nil && m.table.is(p.ref, p.name, p.epoch) {
-		m.noteRefusal(p)
-	}
-	m.noteUnsent(seq)
-	if m.LoneTime > 0 && m.table.allRefuse() { // the verdict must not wait for a period that has become longer
-		m.probes.hasten(max(m.now, m.health.LastHeard()+m.LoneTime))
-	}
-}
-
-// Unrouted reports that the network did not take the packet with the request
-// number seq, for example because no route leads to the receiver. It replaces
-// Unsent.
-func (m *Machine) Unrouted(now time.Duration, seq uint32) {
-	m.begin(now)
-	if p := m.probes.find(seq); p != nil {
-		p.unrouted++
-	}
-	m.noteUnsent(seq)
-}
-
-// Crowded reports that this node or the receiver has too many streams for the
-// request with number seq. Where packets are blocked, that request was the only
-// one that could arrive, so its failure says nothing about the receiver. It
-// replaces Unsent.
-func (m *Machine) Crowded(now time.Duration, seq uint32) {
-	m.begin(now)
-	if p := m.probes.find(seq); p != nil {
-		p.crowded = true
-	}
-	for _, s := range m.suspicions.heap {
-		if s.callSeq == seq && m.blocksPackets(s.ref) {
-			s.crowded = true
-		}
-	}
-	m.noteUnsent(seq)
-}
-
-// Unsent reports that the request with number seq could not be sent. A probe of
-// which no packet was sent raises no suspicion.
-func (m *Machine) Unsent(now time.Duration, seq uint32) {
-	m.begin(now)
-	m.noteUnsent(seq)
-}
-
-func (m *Machine) noteUnsent(seq uint32) {
-	if p := m.probes.find(seq); p != nil {
-		p.unsent++
-	}
-	m.departure.failNotice(seq, false)
-	m.messages.retrySoon(seq)
-}
-
-// noteRefusal records that the port of a probe's target has refused a stream,
-// and pings it again.
-func (m *Machine) noteRefusal(p *probe) {
-	refuses := m.refusalCounts(p.ref)
-	if refuses && !m.table.rows[p.ref].refuses {
-		m.outage.noteRefusal()
-	}
-	m.table.setRefuses(p.ref, refuses)
-	for range m.pingsAfterRefusal(p.ref) {
-		ping := m.out.newPacket(m.table.addr(p.ref), protocol.Ping)
-		ping.Seq, ping.Target, *protocol.ViewDigest(ping) = p.seq, p.name, m.digest()
-		p.sent++
-		p.repeated, p.view = true, protocol.NoView
 	}
 }

@@ -1,0 +1,77 @@
+package core
+
+import (
+	"time"
+
+	"github.com/swim-go/swim/internal/protocol"
+)
+
+// Cause is the reason for which a request was not sent.
+type Cause uint8
+
+const (
+	// Dropped: a queue was full, or the stream failed for another reason.
+	Dropped Cause = iota
+	// Unrouted: the network did not take the packet, for example because no
+	// route leads to the receiver.
+	Unrouted
+	// Crowded: this node or the receiver has too many streams. Where packets
+	// are blocked, that request was the only one that could arrive, so its
+	// failure says nothing about the receiver.
+	Crowded
+	// PortClosed: the host of the receiver refused the stream. So the host is
+	// up, and no process listens there.
+	PortClosed
+)
+
+// Unsent reports that the request with number seq could not be sent. A probe of
+// which no packet was sent raises no suspicion.
+func (m *Machine) Unsent(now time.Duration, seq uint32, cause Cause) {
+	m.begin(now)
+	m.departure.failNotice(seq, cause == PortClosed)
+	m.messages.retrySoon(seq)
+	if p := m.probes.find(seq); p != nil {
+		m.noteUnsent(p, cause)
+	}
+	switch cause {
+	case Crowded:
+		for _, s := range m.suspicions.heap {
+			if s.callSeq == seq && m.blocksPackets(s.ref) {
+				s.crowded = true
+			}
+		}
+	case PortClosed:
+		if m.LoneTime > 0 && m.table.allRefuse() { // the verdict must not wait for a period that has become longer
+			m.probes.hasten(max(m.now, m.health.LastHeard()+m.LoneTime))
+		}
+	}
+}
+
+// noteUnsent records that a message of a probe was not sent.
+func (m *Machine) noteUnsent(p *probe, cause Cause) {
+	p.unsent++
+	switch {
+	case cause == Unrouted:
+		p.unrouted++
+	case cause == Crowded:
+		p.crowded = true
+	case cause == PortClosed && m.table.is(p.ref, p.name, p.epoch):
+		m.noteRefusal(p)
+	}
+}
+
+// noteRefusal records that the port of a probe's target has refused a stream,
+// and pings it again.
+func (m *Machine) noteRefusal(p *probe) {
+	refuses := m.refusalCounts(p.ref)
+	if refuses && !m.table.rows[p.ref].refuses {
+		m.outage.noteRefusal()
+	}
+	m.table.setRefuses(p.ref, refuses)
+	for range m.pingsAfterRefusal(p.ref) {
+		ping := m.out.newPacket(m.table.addr(p.ref), protocol.Ping)
+		ping.Seq, ping.Target, *protocol.ViewDigest(ping) = p.seq, p.name, m.digest()
+		p.sent++
+		p.repeated, p.view = true, protocol.NoView
+	}
+}

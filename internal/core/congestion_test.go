@@ -84,7 +84,7 @@ func TestCongestionHoldsManySuspects(t *testing.T) {
 // gossip of a suspect would come back as dozens of packets.
 func TestGuestDoesNotAnswerEachUpdate(t *testing.T) {
 	for guest, want := range map[bool]int{false: 1, true: 0} {
-		b := newBench(t, func(c *core.Config) { c.Guest = guest })
+		b := newBench(t, func(c *core.Config) { c.OneWayGossip = guest })
 		b.meet("a", "b", "c")
 		b.gossip("a", claim("b", 0, wire.Suspect, "a"))
 		b.gossip("b", claim("c", 0, wire.Alive, ""))

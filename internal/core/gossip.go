@@ -150,7 +150,7 @@ func (g *gossip) tick() {
 		if waiting == 0 {
 			break
 		}
-		if g.detector.blocksPackets(ref) && !g.Guest { // the ping of a guest has no space for updates
+		if g.detector.blocksPackets(ref) && !g.FewStreams {
 			g.piggyback(g.detector.pingStream(ref, g.nextSeq()))
 			full = false // streams cost more, and hold more
 			continue
@@ -164,7 +164,7 @@ func (g *gossip) tick() {
 		bytes += size
 		full = full && len(msg.Updates) < waiting && size > g.cfg.PacketBytes/2
 	}
-	if full && bytes > 0 && !g.health.Congested() && !g.Guest { // a slow node, or one in a busy network, sends less
+	if full && bytes > 0 && !g.health.Congested() && !g.SteadyGossip { // a slow node, or one in a busy network, sends less
 		g.full = g.health.Scale(max(g.GossipInterval/quickRounds, time.Duration(bytes)*time.Second/maxGossipRate))
 	}
 	g.quick = max(g.quick-1, 0)

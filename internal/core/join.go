@@ -152,7 +152,7 @@ var padding = make([]byte, 1<<15)
 // is the case if this node had peers before: two clusters may have met. The
 // updates that a new member receives are known to all others.
 func (a *antiEntropy) isNews(from Path, seq uint32) bool {
-	if a.SpreadLists {
+	if a.WholeLists {
 		return true
 	}
 	alone := a.table.peers() == 0

@@ -54,17 +54,29 @@ type Params struct {
 	Timing
 
 	FailureTiming
-	// SpreadLists gossips the updates that this node receives in a join. Members of another
-	// protocol need it: they have no digests, so an update that gossip misses
-	// waits for the next sync.
-	SpreadLists bool
-	// Guest follows the rules of another protocol: a sync exchanges whole
-	// lists, no sync is deferred, and only the packet limits an ack's payload.
-	// Gossip keeps its interval, uses no streams, and corrects no sender.
-	Guest bool
+	Rules
 	// HealthMax is Lifeguard's S: the maximum factor by which a node that
 	// seems slow extends its own probe interval and timeout. 0 turns that off.
 	HealthMax int
+}
+
+// Rules adapt a Machine to a cluster of another protocol. Among swim nodes, none
+// is set.
+type Rules struct {
+	// WholeLists is for members without digests. A periodic sync exchanges whole
+	// lists, and none is deferred. The updates of a join are gossiped, since one
+	// that gossip misses would wait for the next sync.
+	WholeLists bool
+	// FewStreams keeps gossip and address checks in packets, also if those are
+	// blocked: a ping over a stream has no space for updates.
+	FewStreams bool
+	// SteadyGossip keeps the interval of gossip, also while packets are full.
+	SteadyGossip bool
+	// OneWayGossip does not respond to gossip to tell its sender that it is
+	// accused. Each update of a packet is a message, and would get a response.
+	OneWayGossip bool
+	// LongAckPayloads accepts payloads of acks above MaxAckPayloadBytes.
+	LongAckPayloads bool
 }
 
 // FailureTiming has the parameters, besides Timing, that decide how long a silent

@@ -84,7 +84,7 @@ func (ms *messages) reportPing(ref wire.Ref, took time.Duration, payload []byte)
 	if !ms.cfg.Pings {
 		return
 	}
-	if len(payload) > MaxAckPayloadBytes && !ms.Guest { // malformed, but the member is alive
+	if len(payload) > MaxAckPayloadBytes && !ms.LongAckPayloads { // malformed, but the member is alive
 		payload = nil
 		ms.stats.PayloadsShed++
 	}

@@ -174,7 +174,7 @@ func (r *refutation) advanceCheck() {
 // did.
 func (r *refutation) checkOverStream() bool {
 	c := &r.reach.check
-	separate := r.cfg.Streams && !r.cfg.OneWay && !r.Guest
+	separate := r.cfg.Streams && !r.cfg.OneWay && !r.FewStreams
 	if !separate || c.streamed || c.nacks > 0 || c.last == "" || r.now < r.reach.packetsUntil {
 		return false
 	}

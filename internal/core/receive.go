@@ -150,8 +150,8 @@ func (m *Machine) correctSender(from Path, msg *wire.Message) {
 		return
 	}
 	_, accused := m.accusationOf(&msg.Sender)
-	if m.Guest && msg.Kind == protocol.Gossip {
-		accused = false // each update of a packet is a message, and would get a response
+	if m.OneWayGossip && msg.Kind == protocol.Gossip {
+		accused = false
 	}
 	if m.refutation.told.wrong || accused && !m.refutation.told.anything {
 		answer := m.out.newResponse(from, protocol.Gossip)

@@ -25,7 +25,7 @@ func (a *antiEntropy) startSync() {
 	}
 	a.nextSync = a.now + a.syncInterval()
 	for _, ref := range a.detector.pick(1, wire.ForSync, wire.Self) {
-		if a.Guest {
+		if a.WholeLists {
 			a.syncWith(a.table.addr(ref), overStreams)
 			continue
 		}
@@ -61,7 +61,7 @@ func (a *antiEntropy) receiveSync(from Path, msg *wire.Message) {
 	reply := a.out.newResponse(from, protocol.SyncReply)
 	reply.Seq = msg.Seq
 	switch {
-	case *protocol.FirstRow(msg) == 0 && !a.in.newcomer && !a.Guest && a.overloaded():
+	case *protocol.FirstRow(msg) == 0 && !a.in.newcomer && !a.WholeLists && a.overloaded():
 		*protocol.NextRow(reply) = protocol.Later
 		return
 	case from.Stream:

@@ -30,7 +30,7 @@ func newBroadcasts(c *Config, members *core.Machine, now time.Duration) *broadca
 
 // flushBroadcasts passes on the outputs of the last input of the broadcasts.
 func (n *Node) flushBroadcasts(in *inbound) {
-	if n.layers.guest != nil {
+	if n.cfg.rules.noBroadcasts {
 		return
 	}
 	if n.delivery != nil {
@@ -58,7 +58,7 @@ func (n *Node) compareMark(now time.Duration, m *wire.Message) {
 // Broadcast queues a payload for all other members. A key, if there is one,
 // lets it replace an earlier payload.
 func (n *Node) Broadcast(ctx context.Context, channel, key string, payload []byte) error {
-	if n.layers.guest != nil {
+	if n.cfg.rules.noBroadcasts {
 		return errGuest
 	}
 	if err := protocol.CheckChannel(channel); err != nil {

@@ -18,12 +18,26 @@ import (
 // errGuest reports a call that needs other swim nodes.
 var errGuest = errors.New("swim: the Transport joins a cluster of another protocol, which has no counterpart of this call")
 
+// rules adapt a node to a cluster of another protocol, as core.Rules do with its
+// Machine. Among swim nodes, none is set.
+type rules struct {
+	// noBroadcasts: the members do not know the protocol of Broadcast.
+	noBroadcasts bool
+	// noReceipts: they do not confirm messages, as Send needs it.
+	noReceipts bool
+	// plainJoins: a join is one stream, and takes no longer. It does not go on
+	// in packets or wait for an address check. No ping comes before it, since
+	// that could make this node a member.
+	plainJoins bool
+	// namelessResponses: a response does not name its sender.
+	namelessResponses bool
+}
+
 // asGuest returns the configuration of a guest.
 func (c Config) asGuest(pace guest.Pace) Config {
 	m := &c.Machine
-	m.Guest = true
-	// If many nodes join at once, the others do not all hear of each otherwise.
-	m.SpreadLists = true
+	m.Rules = core.Rules{WholeLists: true, FewStreams: true, SteadyGossip: true, OneWayGossip: true, LongAckPayloads: true}
+	c.rules = rules{noBroadcasts: true, noReceipts: true, plainJoins: true, namelessResponses: true}
 	// A member that does not refute at once is forgotten there.
 	m.ReturnDelay = 0
 	// The others forget a member after this time too, and a restarted process

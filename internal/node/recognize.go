@@ -24,7 +24,7 @@ func (n *Node) recognize(ctx context.Context, s seed, dialTime time.Duration) er
 	if s.member == "" {
 		return nil
 	}
-	if n.layers.guest != nil { // responses have no name there, but only its target responds to a ping
+	if n.cfg.rules.namelessResponses { // but only its target responds to a ping
 		_, err := n.port.ask(ctx, dialTime, s.addr, &wire.Message{Kind: protocol.Ping, Sender: n.directory.Sender(), Target: s.member})
 		return err
 	}

@@ -165,7 +165,9 @@ func (t *tracer) params() core.Params {
 }
 
 // useGuestRules sets the rules for a cluster of another protocol.
-func useGuestRules(p *core.Params) { p.Guest, p.SpreadLists = true, true }
+func useGuestRules(p *core.Params) {
+	p.Rules = core.Rules{WholeLists: true, FewStreams: true, SteadyGossip: true, OneWayGossip: true, LongAckPayloads: true}
+}
 
 func (t *tracer) failureTiming() core.FailureTiming {
 	return core.FailureTiming{

@@ -1,10 +1,10 @@
 package core
 
 import (
-	"net/netip"
 	"strings"
 	"time"
 
+	"github.com/swim-go/swim/internal/netaddr"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/wire"
 )
@@ -31,38 +31,23 @@ const (
 type questions struct {
 	since  time.Duration
 	count  int
-	byHost map[string]int
+	byHost map[netaddr.Network]int
 }
 
 // allow counts a question to an address. It returns false if there are too
 // many.
 func (q *questions) allow(addr string) bool {
-	host := hostOf(addr)
+	host := netaddr.NetworkOf(addr)
 	if q.count >= maxQuestions || q.byHost[host] >= maxHostQuestions {
 		return false
 	}
 	q.count++
 	if q.byHost == nil {
-		q.byHost = make(map[string]int)
+		q.byHost = make(map[netaddr.Network]int)
 	}
+	host.Name = strings.Clone(host.Name) // addr refers to the packet
 	q.byHost[host]++
 	return true
-}
-
-// hostOf returns the host of an address: a name, an IPv4 address, or the /64
-// network of an IPv6 address, each in one notation.
-func hostOf(addr string) string {
-	ap, err := netip.ParseAddrPort(addr)
-	if err != nil {
-		host, _, _ := strings.Cut(addr, ":")
-		return strings.Clone(host) // addr refers to the packet
-	}
-	ip := ap.Addr().Unmap()
-	if ip.Is6() {
-		network, _ := ip.Prefix(64)
-		ip = network.Addr()
-	}
-	return ip.String()
 }
 
 // isForgotten reports whether an update about an unknown member may be as old as

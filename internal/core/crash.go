@@ -37,8 +37,8 @@ func (m *Machine) EndedUnseen(now time.Duration, name string, epoch uint64) {
 	}
 }
 
-// Check probes a member now.
-func (m *Machine) Check(now time.Duration, name string, epoch uint64) {
+// Probe probes a member now, because its process may have ended.
+func (m *Machine) Probe(now time.Duration, name string, epoch uint64) {
 	m.begin(now)
 	if ref, ok := m.findWatched(name, epoch); ok {
 		m.probeNow(ref)

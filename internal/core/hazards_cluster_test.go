@@ -27,7 +27,7 @@ func clusterOf(t *testing.T, s *sim.Sim, n int) {
 // Hazard: two members have the same address, as behind a NAT or after the
 // address was assigned again. The live one must not respond for the other one,
 // or that would never be declared failed.
-func TestH11AnotherAtTheAddress(t *testing.T) {
+func TestNoAckForAnotherMemberAtTheAddress(t *testing.T) {
 	b := newBench(t)
 	b.receive("c", wire.Message{Kind: protocol.Ping, Seq: 1, Target: "b"})
 	if len(b.packets) > 0 || b.m.Stats().MessagesMisdirected != 1 {
@@ -222,7 +222,7 @@ func TestTombstonesEnd(t *testing.T) {
 // Hazard: after a pause, timers run before the waiting packets are read, and
 // members that responded become suspect. The node reads first. Here the Machine
 // accepts late responses, and sends one probe, not one for each missed period.
-func TestH15StallAccusesNobody(t *testing.T) {
+func TestPauseRaisesNoSuspicion(t *testing.T) {
 	b := newBench(t)
 	b.meet("b", "c", "d", "e")
 	ping := b.next(protocol.Ping)

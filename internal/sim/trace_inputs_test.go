@@ -235,9 +235,9 @@ func (t *tracer) join(n *Node) {
 func (t *tracer) watch(n *Node) { t.reportWatch(n, oneOf(t, t.s.nodes...), t.rng.IntN(4)) }
 
 func (t *tracer) reportWatch(n, other *Node, finding int) {
-	method := []string{"EndedUnseen", "Ended", "Check", "Accuse"}[finding]
+	method := []string{"EndedUnseen", "Ended", "Probe", "Accuse"}[finding]
 	call := []func(*core.Machine, time.Duration, string, uint64){
-		(*core.Machine).EndedUnseen, (*core.Machine).Ended, (*core.Machine).Check, (*core.Machine).Accuse,
+		(*core.Machine).EndedUnseen, (*core.Machine).Ended, (*core.Machine).Probe, (*core.Machine).Accuse,
 	}[finding]
 	name, epoch := other.Name, other.M.Local().Epoch
 	t.do(n, func(m *core.Machine, now time.Duration) { call(m, now, name, epoch) }, method, name, epoch)

@@ -67,14 +67,11 @@ func (a *antiEntropy) joinTime(j *join) time.Duration {
 }
 
 // knock is Machine.Knock.
-func (a *antiEntropy) knock(addr string) uint32 {
+func (a *antiEntropy) knock(addr string, digests []byte) uint32 {
 	msg := a.out.newPacket(addr, protocol.Compare)
-	msg.Seq, msg.Payload = a.nextSeq(), noBucket
+	msg.Seq, msg.Payload = a.nextSeq(), digests
 	return msg.Seq
 }
-
-// noBucket is the digest of an empty list. It is read-only.
-var noBucket = make([]byte, bucketBytes)
 
 // startJoin starts an exchange of member lists that ends with an event.
 func (a *antiEntropy) startJoin(addr string) uint32 {

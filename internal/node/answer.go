@@ -32,20 +32,46 @@ type waiter struct {
 	dialTime time.Duration
 }
 
-// joined ends the wait for an exchange of member lists with a member. The caller
-// exchanges the states of the users, or this node if the caller has gone.
-func (n *Node) joined(e *core.Event) {
-	if _, waits := n.answers[e.Seq]; waits {
-		n.answer(e.Seq, answer{by: e.By})
-	} else if m, ok := n.directory.Member(e.By); ok {
-		n.states.begin(m, true)
+// waiters has the callers that wait, by the number of the request. The turn
+// guards it.
+type waiters map[uint32]waiter
+
+func (ws waiters) add(seq uint32, w waiter) { ws[seq] = w }
+
+// remove ends the wait for a request without an answer, and returns its waiter.
+func (ws waiters) remove(seq uint32) waiter {
+	w := ws[seq]
+	delete(ws, seq)
+	return w
+}
+
+// answer ends the wait for a request, if there is one.
+func (ws waiters) answer(seq uint32, a answer) {
+	if w, ok := ws[seq]; ok {
+		delete(ws, seq)
+		w.ended <- a
 	}
 }
 
-// answer ends the wait for a request. The loop calls it.
-func (n *Node) answer(seq uint32, a answer) {
-	if w, ok := n.answers[seq]; ok {
-		delete(n.answers, seq)
-		w.ended <- a
+// noteProblem records that a stream of a request has failed, and returns its
+// waiter if there is one.
+func (ws waiters) noteProblem(seq uint32, err error) (waiter, bool) {
+	w, ok := ws[seq]
+	if ok {
+		if w.problem = err; isBlocked(err) {
+			w.blocked++
+		}
+		ws[seq] = w
+	}
+	return w, ok
+}
+
+// joined ends the wait for an exchange of member lists with a member. The caller
+// exchanges the states of the users, or this node if the caller has gone.
+func (n *Node) joined(e *core.Event) {
+	if _, waits := n.waiters[e.Seq]; waits {
+		n.waiters.answer(e.Seq, answer{by: e.By})
+	} else if m, ok := n.directory.Member(e.By); ok {
+		n.states.begin(m, true)
 	}
 }

@@ -34,11 +34,11 @@ func (n *Node) transmit(packets []core.Packet, in *inbound) {
 		case p.Stream && p.Reply:
 			n.port.reply(p, in)
 		case p.Stream && p.Msg.Kind == protocol.User:
-			if w, waits := n.answers[p.Msg.Seq]; waits {
+			if w, waits := n.waiters[p.Msg.Seq]; waits {
 				n.port.post(w.ctx, p.To, p.Msg)
 			}
 		case p.Stream:
-			w := n.answers[p.Msg.Seq]
+			w := n.waiters[p.Msg.Seq]
 			n.port.dial(w.ctx, w.dialTime, p)
 		default:
 			if err := n.port.send(p, i, in != nil && in.unknown); err != nil {
@@ -83,25 +83,25 @@ func (n *Node) publish(e *core.Event, in *inbound) {
 	case core.Synced:
 		n.joined(e)
 	case core.Unanswered:
-		err := cmp.Or(n.answers[e.Seq].problem, errUnanswered)
+		err := cmp.Or(n.waiters[e.Seq].problem, errUnanswered)
 		if e.By != "" {
 			err = errNamesake
 		}
-		n.answer(e.Seq, answer{err: err})
+		n.waiters.answer(e.Seq, answer{err: err})
 	case core.Refused:
 		n.rejected(e)
 	case core.Departed:
 		close(n.left)
 	case core.Acknowledged:
-		n.answer(e.Seq, answer{by: e.By, took: e.Took})
+		n.waiters.answer(e.Seq, answer{by: e.By, took: e.Took})
 	case core.Knocked:
-		if w, waits := n.answers[e.Seq]; waits && w.ctx == nil { // any node can cause it, so it ends no other request
-			n.answer(e.Seq, answer{by: strings.Clone(in.msg.Sender.Name)})
+		if w, waits := n.waiters[e.Seq]; waits && w.ctx == nil { // any node can cause it, so it ends no other request
+			n.waiters.answer(e.Seq, answer{by: strings.Clone(in.msg.Sender.Name)})
 		}
 	case core.NotTaken:
-		n.answer(e.Seq, answer{err: fmt.Errorf("%w: %q", ErrNoDelegate, e.By)})
+		n.waiters.answer(e.Seq, answer{err: fmt.Errorf("%w: %q", ErrNoDelegate, e.By)})
 	case core.Undelivered:
-		n.answer(e.Seq, answer{err: ErrUnconfirmed, problem: n.answers[e.Seq].problem})
+		n.waiters.answer(e.Seq, answer{err: ErrUnconfirmed, problem: n.waiters[e.Seq].problem})
 	case core.StateDue:
 		n.states.begin(e.After, false)
 	case core.AddressChecked:
@@ -161,6 +161,6 @@ func (n *Node) rejected(e *core.Event) {
 	}
 	n.log.warn("rejected by a member", "member", e.By, "reason", reason)
 	if e.Seq != 0 {
-		n.answer(e.Seq, answer{err: refusal{n.cfg.Errors.Refused(e.By, reason)}})
+		n.waiters.answer(e.Seq, answer{err: refusal{n.cfg.Errors.Refused(e.By, reason)}})
 	}
 }

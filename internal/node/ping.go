@@ -29,7 +29,7 @@ func (n *Node) Ping(ctx context.Context, name string) (time.Duration, error) {
 	known := false
 	err := n.input(ctx, func(now time.Duration) {
 		if seq, known = n.machine.Ping(now, name); known {
-			n.answers[seq] = waiter{ctx: ctx, ended: ended}
+			n.waiters.add(seq, waiter{ctx: ctx, ended: ended})
 		}
 	})
 	if err != nil {

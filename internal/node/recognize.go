@@ -78,11 +78,10 @@ func (n *Node) nameAt(ctx context.Context, addr string, dialTime time.Duration) 
 // knock asks whether a node runs at addr. The answer has its name.
 func (n *Node) knock(ctx context.Context, addr string, responded chan<- answer) error {
 	return n.input(ctx, func(now time.Duration) {
-		seq := n.machine.Knock(now, addr)
-		n.machine.Packets()[0].Msg.Payload = knockDigests
-		n.answers[seq] = waiter{ended: responded}
+		seq := n.machine.Knock(now, addr, knockDigests)
+		n.waiters.add(seq, waiter{ended: responded})
 		time.AfterFunc(knocks*max(knockInterval, n.cfg.Machine.ProbeTimeout), func() {
-			_ = n.do(n.context, func(time.Duration) { delete(n.answers, seq) })
+			_ = n.do(n.context, func(time.Duration) { n.waiters.remove(seq) })
 		})
 	})
 }

@@ -127,7 +127,7 @@ func (m *Machine) setState(ref wire.Ref, u *wire.Update, reason protocol.Reason,
 	m.stats.ClaimsApplied++
 
 	m.updateSelector(ref, &before, &after)
-	m.noteNeighbour(ref)
+	m.neighbour.noteChange(&m.table, ref)
 	if !protocol.Live(after.State) || before.Epoch != after.Epoch {
 		m.messages.forsake()
 	}

@@ -27,33 +27,43 @@ func (m *Machine) nextTarget() (wire.Ref, bool) {
 	nb := &m.neighbour
 	// Where packets are blocked, the probes bring the news too, and have to reach many.
 	if nb.turn = m.cfg.Neighbours && !nb.turn && !m.health.PacketsBlocked(); nb.turn {
-		if nb.ref == wire.Self {
-			for ref := range m.table.refs() {
-				m.noteNeighbour(ref)
-			}
-		}
-		if nb.ref != wire.Self {
-			return nb.ref, true
+		if ref := nb.find(&m.table); ref != wire.Self {
+			return ref, true
 		}
 	}
 	return m.cfg.Selector.Next(m.rng)
 }
 
-// noteNeighbour chooses the member if it follows this node on the ring more closely
-// than the neighbour. If the neighbour itself is suspected or gone, there is none until
-// the next probe: the members that follow may have failed with it.
-func (m *Machine) noteNeighbour(ref wire.Ref) {
-	nb := &m.neighbour
-	if !m.cfg.Neighbours || ref == wire.Self {
-		return
-	}
-	if m.table.rows[ref].state != wire.Alive {
-		if ref == nb.ref {
-			nb.ref = wire.Self
+// find returns the alive member that follows this node on the ring, or wire.Self
+// if there is none.
+func (nb *neighbour) find(t *table) wire.Ref {
+	if nb.ref == wire.Self {
+		for ref := range t.refs() {
+			nb.consider(t, ref)
 		}
+	}
+	return nb.ref
+}
+
+// noteChange follows the change of a member. If the neighbour is suspected or
+// gone, only find chooses another one, since that takes a look at all members.
+// It waits for the next probe: those that follow may have failed too.
+func (nb *neighbour) noteChange(t *table, ref wire.Ref) {
+	switch {
+	case nb.ref == wire.Self:
+	case ref != nb.ref:
+		nb.consider(t, ref)
+	case t.rows[ref].state != wire.Alive:
+		nb.ref = wire.Self
+	}
+}
+
+// consider chooses a member if it is alive, and closer than the best so far.
+func (nb *neighbour) consider(t *table, ref wire.Ref) {
+	if t.rows[ref].state != wire.Alive {
 		return
 	}
-	if distance := protocol.Position(m.table.name(ref)) - nb.position; nb.ref == wire.Self || distance < nb.distance {
+	if distance := protocol.Position(t.name(ref)) - nb.position; nb.ref == wire.Self || distance < nb.distance {
 		nb.ref, nb.distance = ref, distance
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/swim-go/swim/internal/core"
 	"github.com/swim-go/swim/internal/effort"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/internal/sim"
@@ -44,6 +45,43 @@ func TestFailuresHaveNoLongTail(t *testing.T) {
 		t.Logf("%d members: median %v, worst %v", size, median, worst)
 		if worst >= 2*median {
 			t.Errorf("%d members: the median is %v, and the worst %v", size, median, worst)
+		}
+	}
+}
+
+// Each member is probed in every second period, also after a rolling deployment under
+// new names.
+func TestRingSurvivesADeployment(t *testing.T) {
+	effort.Long(t)
+	const size = 32
+	for seed := range effort.Rounds(1, 5) {
+		s := sim.New(uint64(seed))
+		s.Start("seed")
+		for i := range size {
+			s.Join(s.Start(fmt.Sprint("old", i)), "seed")
+		}
+		s.Run(30 * time.Second)
+		for i := range size {
+			old := s.Node(fmt.Sprint("old", i))
+			s.Leave(old)
+			s.Run(s.Now() + 200*time.Millisecond)
+			s.Crash(old)
+			s.Join(s.Start(fmt.Sprint("new", i)), "seed")
+			s.Run(s.Now() + 2*time.Second)
+		}
+		s.Run(s.Now() + 10*time.Second)
+		last, longest := map[string]time.Duration{}, time.Duration(0)
+		s.OnPacket = func(_ *sim.Node, p *core.Packet) {
+			if to := p.Msg.Target; p.Msg.Kind == protocol.Ping {
+				if last[to] > 0 {
+					longest = max(longest, s.Now()-last[to])
+				}
+				last[to] = s.Now()
+			}
+		}
+		s.Run(s.Now() + time.Minute)
+		if len(last) != size+1 || longest > 2*time.Second+100*time.Millisecond {
+			t.Errorf("seed %d: %d members were probed, and one waited for %v", seed, len(last), longest)
 		}
 	}
 }

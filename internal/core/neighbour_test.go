@@ -1,0 +1,45 @@
+package core_test
+
+import (
+	"cmp"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/protocol"
+	"github.com/swim-go/swim/wire"
+)
+
+// When the neighbour goes, the next member on the ring takes its place, whichever
+// update arrives before the next probe.
+func TestNeighbourIsTheNextOnTheRing(t *testing.T) {
+	ring := []string{"a", "b", "c", "d", "e", "f", "g", "h", "i", "j"}
+	distance := func(name string) uint64 { return protocol.Position(name) - protocol.Position("self") }
+	slices.SortFunc(ring, func(x, y string) int { return cmp.Compare(distance(x), distance(y)) })
+	left, failed, suspect := claim(ring[0], 1, wire.Left, ""), claim(ring[0], 0, wire.Failed, ring[5]), claim(ring[0], 0, wire.Suspect, ring[5])
+	changed, joined, refuted := claim(ring[8], 1, wire.Alive, ""), claim(ring[9], 0, wire.Alive, ""), claim(ring[0], 1, wire.Alive, "")
+	for name, test := range map[string]struct {
+		updates []wire.Update
+		want    string
+	}{
+		"it leaves":                      {[]wire.Update{left}, ring[1]},
+		"it leaves, and another changes": {[]wire.Update{left, changed}, ring[1]},
+		"it fails, and another joins":    {[]wire.Update{failed, joined}, ring[1]},
+		"it refutes a suspicion":         {[]wire.Update{suspect, changed, refuted}, ring[0]},
+	} {
+		b := newBench(t, func(c *core.Config) { c.Neighbours = true })
+		b.meet(ring[:9]...)
+		b.keepWell(5 * time.Second)
+		b.gossip(ring[5], test.updates...)
+		probes := map[string]int{}
+		for range 100 {
+			p := b.next(protocol.Ping)
+			probes[p.Msg.Target]++
+			b.ack(p.Packet)
+		}
+		if probes[test.want] < 50 {
+			t.Errorf("%s: %s should get every second probe: %v", name, test.want, probes)
+		}
+	}
+}

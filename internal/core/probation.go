@@ -194,9 +194,7 @@ func (r *refutation) refuteVerdict() {
 	}
 	before := r.table.member(wire.Self)
 	if p.identity != nil {
-		identity := *p.identity
-		identity.Epoch = r.table.epoch()
-		r.table.setSelf(r.table.keepIdentity(identity), before.Incarnation)
+		r.table.setSelf(r.table.keepIdentity(r.identity()), before.Incarnation)
 		p.identity = nil
 	}
 	r.refuteAbove(p.incarnation, before)

@@ -227,3 +227,44 @@ func TestVerdictsAfterAStopDoNotCount(t *testing.T) {
 		}
 	}
 }
+
+// The last of the changes during a probation is announced at its end, also if it
+// undoes the others.
+func TestAddressThatChangesBackDuringProbation(t *testing.T) {
+	b := newBench(t)
+	b.meet("b", "c", "d")
+	b.judged("c")
+	b.judged("c")
+	b.m.SetAddr(b.now, "elsewhere")
+	b.m.SetAddr(b.now, addr("self"))
+	b.keepWell(time.Minute)
+	if got := b.m.Local().Addr; got != addr("self") || b.m.OnProbation() {
+		t.Errorf("it announces %q, want %q; on probation: %v", got, addr("self"), b.m.OnProbation())
+	}
+}
+
+// A host that moves during a probation is no longer reached at its old address.
+// That must not keep it from returning at the new one.
+func TestMoveDuringProbation(t *testing.T) {
+	b := newBench(t)
+	b.meet("b", "c", "d")
+	b.judged("c")
+	b.judged("c")
+	b.m.SetAddr(b.now, "elsewhere")
+	for end := b.now + time.Minute; b.now < end && b.m.OnProbation(); {
+		b.judged("c") // each response repeats the verdict
+		for _, p := range b.until(b.now + 50*time.Millisecond) {
+			switch {
+			case p.Msg.Kind == protocol.Ping:
+				b.ack(p.Packet)
+			case p.Msg.Kind == protocol.PingReq && p.Msg.Updates[0].Addr == "elsewhere":
+				b.receive("b", wire.Message{Kind: protocol.Ping, Seq: 1, Target: "self"})
+			default:
+				b.nackCheck(p.Packet)
+			}
+		}
+	}
+	if got := b.m.Local().Addr; got != "elsewhere" || b.m.OnProbation() || b.m.Unreached() {
+		t.Errorf("it announces %q; on probation: %v, unreached: %v", got, b.m.OnProbation(), b.m.Unreached())
+	}
+}

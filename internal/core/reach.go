@@ -186,10 +186,13 @@ func (r *refutation) checkOverStream() bool {
 	return true
 }
 
-// requestPing makes a new message a request for a ping to the announced address.
+// requestPing makes a new message a request for a ping to the announced address,
+// or to the one that this node will announce after its probation.
 func (r *refutation) requestPing(msg *wire.Message, seq uint32) {
 	msg.Seq, msg.Target = seq, r.cfg.Name
-	if !r.out.addUpdate(msg, wire.Update{Member: r.table.member(wire.Self)}) {
+	self, latest := wire.Update{Member: r.table.member(wire.Self)}, r.identity()
+	self.Addr, self.Meta, self.Token = latest.Addr, latest.Meta, latest.Token
+	if !r.out.addUpdate(msg, self) {
 		r.out.retract()
 	}
 }

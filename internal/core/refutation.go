@@ -1,6 +1,7 @@
 package core
 
 import (
+	"cmp"
 	"strings"
 	"time"
 
@@ -52,6 +53,14 @@ func (r *refutation) claim() wire.Update {
 		u.State, u.Incarnation, u.Age = wire.Failed, r.probation.incarnation, age(r.now-r.probation.declaredAt)
 	}
 	return u
+}
+
+// identity returns the latest identity of the local member. During a probation,
+// the table still has the one that was announced.
+func (r *refutation) identity() Identity {
+	identity := *cmp.Or(r.probation.identity, r.table.self().identity)
+	identity.Epoch = r.table.epoch()
+	return identity
 }
 
 // applyClaim applies an update about the local member. Only the member
@@ -185,10 +194,7 @@ func (r *refutation) changeIdentity(alter func(*Identity)) {
 	if before.State == wire.Left {
 		return
 	}
-	identity := *r.table.self().identity
-	if r.probation.identity != nil {
-		identity = *r.probation.identity
-	}
+	identity := r.identity()
 	alter(&identity)
 	if r.probation.waiting {
 		r.probation.identity = r.table.keepIdentity(identity)
@@ -208,7 +214,7 @@ func (r *refutation) nextIncarnation(identity *Identity) {
 
 // setAddr is Machine.SetAddr.
 func (r *refutation) setAddr(addr string) {
-	if r.table.self().identity.Addr == addr {
+	if r.identity().Addr == addr {
 		return
 	}
 	r.changeIdentity(func(identity *Identity) { identity.Addr = addr })

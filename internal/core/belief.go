@@ -129,7 +129,7 @@ func (m *Machine) setState(ref wire.Ref, u *wire.Update, reason protocol.Reason,
 	m.updateSelector(ref, &before, &after)
 	m.neighbour.noteChange(&m.table, ref)
 	if !protocol.Live(after.State) || before.Epoch != after.Epoch {
-		m.messages.forsake()
+		m.messages.noteGone()
 	}
 	if after.State == wire.Suspect {
 		m.startSuspicion(ref, by)

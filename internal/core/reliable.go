@@ -116,14 +116,15 @@ func (ms *messages) tick() {
 	due := noDeadline
 	for i := len(ms.reliable.pending) - 1; i >= 0; i-- { // the last one takes the place of one that ends
 		p := &ms.reliable.pending[i]
+		endAt := ms.endOf(p)
 		switch {
-		case ms.now >= p.endAt || !ms.table.is(p.ref, p.name, p.epoch) || !ms.table.peer(p.ref):
+		case ms.now >= endAt:
 			ms.endReliable(p, Undelivered)
 			continue
 		case ms.now >= p.retryAt:
 			ms.transmit(p)
 		}
-		due = min(due, p.retryAt, p.endAt)
+		due = min(due, p.retryAt, endAt)
 	}
 	// Thousands may be due one after the other. Those of a short time are looked at
 	// together.
@@ -142,12 +143,24 @@ func (ms *messages) endReliable(p *reliableSend, kind EventKind) {
 	ms.reliable.remove(p)
 }
 
-// forsakeAfter is the number of protocol periods after which the messages to a member
-// that is gone end. A healthy one refutes its failure before.
+// forsakeAfter is the number of protocol periods for which the messages to a
+// failed member wait. A healthy one refutes its failure before.
 const forsakeAfter = 5
 
-// forsake ends the messages to a member that is gone, unless it returns soon.
-func (ms *messages) forsake() {
+// endOf returns the time at which a payload fails, unless the state of its
+// receiver changes.
+func (ms *messages) endOf(p *reliableSend) time.Duration {
+	switch {
+	case !ms.table.is(p.ref, p.name, p.epoch), ms.table.rows[p.ref].state == wire.Left:
+		return ms.now // that process does not return
+	case ms.table.rows[p.ref].state == wire.Failed:
+		return min(p.endAt, ms.table.changed[p.ref]+forsakeAfter*ms.ProbeInterval)
+	}
+	return p.endAt
+}
+
+// noteGone makes tick look at the payloads in time, because a process is gone.
+func (ms *messages) noteGone() {
 	if ms.reliable != nil && len(ms.reliable.pending) > 0 {
 		ms.reliable.expect(ms.now + forsakeAfter*ms.ProbeInterval)
 	}

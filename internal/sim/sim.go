@@ -183,7 +183,7 @@ func (s *Sim) intern(id core.Identity) *core.Identity {
 		// The strings can be views.
 		shared = &core.Identity{
 			Name: strings.Clone(id.Name), Addr: strings.Clone(id.Addr),
-			Meta: strings.Clone(id.Meta), Epoch: id.Epoch,
+			Meta: strings.Clone(id.Meta), Token: strings.Clone(id.Token), Epoch: id.Epoch,
 		}
 		s.shared[*shared] = shared
 	}

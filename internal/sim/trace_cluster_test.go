@@ -6,7 +6,6 @@ import (
 	"io"
 	"math/rand/v2"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/swim-go/swim/internal/core"
@@ -194,14 +193,10 @@ func (t *tracer) configure(h *tracedHost, c *core.Config) {
 		n := s.byAddr[addr]
 		return n != nil && s.now < t.host(n.Name).connecting
 	}
-	c.Intern = nil // that of Sim drops tokens
 	if t.oneIn(2) {
 		c.EventSpace, c.Mark = nil, func() uint32 { return uint32(s.now / time.Minute) }
-		c.Intern = func(id core.Identity) *core.Identity {
-			id.Name, id.Addr = strings.Clone(id.Name), strings.Clone(id.Addr)
-			id.Meta, id.Token = strings.Clone(id.Meta), strings.Clone(id.Token)
-			return &id
-		}
+	} else {
+		c.Intern = nil
 	}
 	if t.oneIn(20) {
 		c.MaxMembers = 2 + t.rng.IntN(6)

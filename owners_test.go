@@ -40,9 +40,9 @@ func TestOwnerRulesCatch(t *testing.T) {
 	}
 }
 
-// checkOwners returns the violations of three rules in internal/core, with extra
-// as a further part of doubt.go: no part can reach the Machine, only an owner
-// changes its fields, and the functions in doubt.go change nothing.
+// checkOwners returns the violations of three rules in internal/core, with
+// extra as a further part of doubt.go: no part can reach the Machine, only an
+// owner changes its fields, and the functions in doubt.go change nothing.
 func checkOwners(t *testing.T, extra string) (problems []string) {
 	src := &sources{t: t, extra: extra, fset: token.NewFileSet(), packages: map[string]*types.Package{}, bodies: map[types.Object]*ast.FuncDecl{}}
 	src.Types, src.Selections = map[ast.Expr]types.TypeAndValue{}, map[*ast.SelectorExpr]*types.Selection{}
@@ -126,7 +126,8 @@ func (s *sources) Import(path string) (*types.Package, error) {
 	return pkg, nil
 }
 
-// receiverOf returns the type that a function is a method or the constructor of.
+// receiverOf returns the type that a function is a method or the constructor
+// of.
 func (s *sources) receiverOf(fn *ast.FuncDecl) string {
 	switch {
 	case fn == nil:

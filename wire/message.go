@@ -7,8 +7,8 @@ const (
 )
 
 // Message is the content of one packet or of one message over a stream. The
-// meaning of the fields depends on Kind and is described in ARCHITECTURE.md; a
-// codec only has to preserve them.
+// meaning of the fields depends on Kind and is described in docs/protocol.md;
+// a codec only has to preserve them.
 type Message struct {
 	Kind       uint8
 	Seq        uint32

@@ -37,7 +37,8 @@ type antiEntropy struct {
 	rows         []wire.Ref    // the rows for the next Sync or SyncReply
 }
 
-// antiEntropyDetector is the part of the failure detector that antiEntropy uses.
+// antiEntropyDetector is the part of the failure detector that antiEntropy
+// uses.
 type antiEntropyDetector interface {
 	picker
 	claim(ref wire.Ref) wire.Update

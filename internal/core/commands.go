@@ -6,8 +6,8 @@ import (
 	"github.com/swim-go/swim/wire"
 )
 
-// The commands of the node and of its user. Each is an input, and goes to the part
-// that owns its state.
+// The commands of the node and of its user. Each is an input, and goes to the
+// part that owns its state.
 
 // Send sends a payload to a member once, without an acknowledgement. It returns
 // false if no live member has that name.

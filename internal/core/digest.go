@@ -57,9 +57,9 @@ type difference struct {
 	nextAt time.Duration // the earliest time for another comparison
 }
 
-// noteDigest reports whether the digest from a ping or an ack of a member equals
-// the local one. It starts a comparison of the member lists if digests keep being
-// different.
+// noteDigest reports whether the digest from a ping or an ack of a member
+// equals the local one. It starts a comparison of the member lists if digests
+// keep being different.
 //
 // While updates spread, all digests differ, so more of them are needed then.
 // But waiting for the end of all updates would be wrong: in a cluster that

@@ -6,5 +6,6 @@
 // the same seed and inputs give the same outputs on any machine.
 //
 // One goroutine owns a Machine. Start reading at [Machine.Receive] and
-// [Machine.Tick]: they are the table of contents.
+// [Machine.Tick]: they are the table of contents. The fields of [Machine] name
+// the owner of each state, and doubt.go has all that delays a verdict.
 package core

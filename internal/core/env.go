@@ -9,8 +9,9 @@ import (
 )
 
 // env is the little that the Machine shares with all its parts: the settings,
-// the time, one sequence of request numbers, one of random numbers, the counters
-// and the sender of the message in hand. It has no state of the protocol.
+// the time, one sequence of request numbers, one of random numbers, the
+// counters and the sender of the message in hand. It has no state of the
+// protocol.
 type env struct {
 	Params
 	cfg   Config

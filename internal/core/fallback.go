@@ -7,9 +7,9 @@ import (
 
 // A firewall may drop packets and let streams pass. A probe finds that out: it
 // pings over a stream if there is no response to a packet. While packets are
-// blocked, gossip, last calls and departures go over streams as well. They are pings
-// there, so that each ack brings news back. Every probe still begins with a packet,
-// and the first packet that arrives ends this state.
+// blocked, gossip, last calls and departures go over streams as well. They are
+// pings there, so that each ack brings news back. Every probe still begins with
+// a packet, and the first packet that arrives ends this state.
 //
 // The firewall may also stand between some members. Then only the messages to those
 // on the other side go over streams.

@@ -34,8 +34,8 @@ func (m *Machine) nextTarget() (wire.Ref, bool) {
 	return m.cfg.Selector.Next(m.rng)
 }
 
-// find returns the alive member that follows this node on the ring, or wire.Self
-// if there is none.
+// find returns the alive member that follows this node on the ring, or
+// wire.Self if there is none.
 func (nb *neighbour) find(t *table) wire.Ref {
 	if nb.ref == wire.Self {
 		for ref := range t.refs() {

@@ -11,8 +11,8 @@ import (
 	"github.com/swim-go/swim/wire"
 )
 
-// When the neighbour goes, the next member on the ring takes its place, whichever
-// update arrives before the next probe.
+// When the neighbour goes, the next member on the ring takes its place,
+// whichever update arrives before the next probe.
 func TestNeighbourIsTheNextOnTheRing(t *testing.T) {
 	ring := []string{"a", "b", "c", "d", "e", "f", "g", "h", "i", "j"}
 	distance := func(name string) uint64 { return protocol.Position(name) - protocol.Position("self") }

@@ -8,7 +8,8 @@ import (
 )
 
 // outbox collects the outputs of one input: packets, within their size limits,
-// and events. Its memory is used again, so that steady traffic allocates nothing.
+// and events. Its memory is used again, so that steady traffic allocates
+// nothing.
 type outbox struct {
 	cfg   *Config
 	table *table
@@ -95,8 +96,8 @@ func (o *outbox) reserveEvents(n int) {
 	o.events = append(o.cfg.EventSpace(len(o.events)+n), o.events...)
 }
 
-// limitResponses sets the reply limit for a message, unless its address is known
-// to be the sender's.
+// limitResponses sets the reply limit for a message, unless its address is
+// known to be the sender's.
 func (o *outbox) limitResponses(from Path, sender string) {
 	if from.Stream || from.Bytes == 0 {
 		return

@@ -60,8 +60,8 @@ type Params struct {
 	HealthMax int
 }
 
-// Rules adapt a Machine to a cluster of another protocol. Among swim nodes, none
-// is set.
+// Rules adapt a Machine to a cluster of another protocol. Among swim nodes,
+// none is set.
 type Rules struct {
 	// WholeLists is for members without digests. A periodic sync exchanges whole
 	// lists, and none is deferred. The updates of a join are gossiped, since one
@@ -97,7 +97,7 @@ type FailureTiming struct {
 	// LoneTime is the time without packets after which the others count as
 	// failed for the users of this node, if their ports refuse connections or
 	// there are at most two. Members of another protocol need it. 0 means the times
-	// in isolation.go and solitude.go.
+	// in doubt.go.
 	LoneTime time.Duration
 }
 

@@ -228,8 +228,8 @@ func TestVerdictsAfterAStopDoNotCount(t *testing.T) {
 	}
 }
 
-// The last of the changes during a probation is announced at its end, also if it
-// undoes the others.
+// The last of the changes during a probation is announced at its end, also if
+// it undoes the others.
 func TestAddressThatChangesBackDuringProbation(t *testing.T) {
 	b := newBench(t)
 	b.meet("b", "c", "d")

@@ -186,8 +186,8 @@ func (r *refutation) checkOverStream() bool {
 	return true
 }
 
-// requestPing makes a new message a request for a ping to the announced address,
-// or to the one that this node will announce after its probation.
+// requestPing makes a new message a request for a ping to the announced
+// address, or to the one that this node will announce after its probation.
 func (r *refutation) requestPing(msg *wire.Message, seq uint32) {
 	msg.Seq, msg.Target = seq, r.cfg.Name
 	self, latest := wire.Update{Member: r.table.member(wire.Self)}, r.identity()

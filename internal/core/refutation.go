@@ -12,8 +12,9 @@ import (
 
 // refutation answers the question: may this node say that it lives? It owns the
 // local member's identity and incarnation. Usually it refutes an accusation at
-// once. It waits if this node is declared failed again and again (probation.go),
-// or is not reached at the address that it announces (reach.go).
+// once. It waits if this node is declared failed again and again
+// (probation.go), or is not reached at the address that it announces
+// (reach.go).
 type refutation struct {
 	*env
 	table    *table

@@ -31,8 +31,8 @@ type solitude struct {
 	refused bool
 }
 
-// returnPeriods is the number of periods for which the members are suspect after
-// the first packet.
+// returnPeriods is the number of periods for which the members are suspect
+// after the first packet.
 const returnPeriods = 2
 
 func (s *solitude) deadline() time.Duration {
@@ -42,9 +42,9 @@ func (s *solitude) deadline() time.Duration {
 	return s.endAt
 }
 
-// setIsolated records whether this node is isolated, and reports when it becomes
-// so. It cannot know whether the network or all other members failed. So it
-// declares none of them failed for long.
+// setIsolated records whether this node is isolated, and reports when it
+// becomes so. It cannot know whether the network or all other members failed.
+// So it declares none of them failed for long.
 func (m *Machine) setIsolated(isolated bool) {
 	if isolated && !m.health.Isolated() {
 		m.out.event(Event{Kind: Isolated, Count: m.table.peers()})
@@ -154,8 +154,8 @@ func (m *Machine) endSolitude() {
 	}
 }
 
-// probePrivate probes the members that are still suspect to the users alone, and
-// reports whether there are any.
+// probePrivate probes the members that are still suspect to the users alone,
+// and reports whether there are any.
 func (m *Machine) probePrivate() (remain bool) {
 	for ref := range m.table.refs() {
 		if m.table.rows[ref].private != 0 && m.table.peer(ref) {

@@ -14,8 +14,8 @@ import (
 // one could declare a member failed that has returned.
 //
 // A last call comes shortly before the end: the suspect gets another message,
-// and a relay is requested to ping it. At the end the member is declared failed,
-// unless doubtAboutVerdict has a reason against that.
+// and a relay is requested to ping it. At the end the member is declared
+// failed, unless doubtAboutVerdict has a reason against that.
 type suspicion struct {
 	ref wire.Ref
 	suspicionLimits

@@ -18,8 +18,8 @@ import (
 // errGuest reports a call that needs other swim nodes.
 var errGuest = errors.New("swim: the Transport joins a cluster of another protocol, which has no counterpart of this call")
 
-// rules adapt a node to a cluster of another protocol, as core.Rules do with its
-// Machine. Among swim nodes, none is set.
+// rules adapt a node to a cluster of another protocol, as core.Rules do with
+// its Machine. Among swim nodes, none is set.
 type rules struct {
 	// noBroadcasts: the members do not know the protocol of Broadcast.
 	noBroadcasts bool

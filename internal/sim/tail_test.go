@@ -49,8 +49,8 @@ func TestFailuresHaveNoLongTail(t *testing.T) {
 	}
 }
 
-// Each member is probed in every second period, also after a rolling deployment under
-// new names.
+// Each member is probed in every second period, also after a rolling deployment
+// under new names.
 func TestRingSurvivesADeployment(t *testing.T) {
 	effort.Long(t)
 	const size = 32

@@ -126,8 +126,8 @@ func (t *tracer) soon(n *Node, most time.Duration, fn func()) {
 	})
 }
 
-// causes has all reasons for which a request is not sent. Their order is part of
-// the trace.
+// causes has all reasons for which a request is not sent. Their order is part
+// of the trace.
 var causes = []core.Cause{core.Dropped, core.Unrouted, core.Crowded, core.PortClosed}
 
 // failSend reports the requests of a failing host as not sent.

@@ -15,7 +15,11 @@ import (
 
 // owners are the types of internal/core whose fields only their own methods
 // change.
-var owners = []string{"table", "outbox", "gossip", "messages", "antiEntropy", "refutation", "departure"}
+var owners = []string{"env", "table", "outbox", "gossip", "messages", "antiEntropy", "refutation", "departure"}
+
+// callers has the only function or type that may call some methods of the
+// table.
+var callers = map[string]string{"set": "setState", "setSelf": "refutation", "leave": "refutation"}
 
 func TestEachStateOfTheCoreHasOneOwner(t *testing.T) {
 	for _, problem := range checkOwners(t, "") {
@@ -25,14 +29,18 @@ func TestEachStateOfTheCoreHasOneOwner(t *testing.T) {
 
 func TestOwnerRulesCatch(t *testing.T) {
 	for bug, want := range map[string]string{
-		"type part struct{ m *Machine }":                           "names the Machine",
-		"func (g *gossip) f() { _ = g.detector.(*Machine) }":       "names the Machine",
-		"func (m *Machine) f() { m.table.rows[1].refuses = true }": "changes a field of table",
-		"func (m *Machine) f() { m.refutation.probation.delay++ }": "changes a field of refutation",
-		"func (m *Machine) f() { _ = &m.table.rows[1] }":           "changes a field of table",
-		"func (m *Machine) f(s *suspicion) { s.unproven++ }":       "doubt.go: f changes",
-		"func (m *Machine) f() { m.health.NoteSlow() }":            "doubt.go: f changes",
-		"func (m *Machine) f() { _ = m.jitter(1) }":                "doubt.go: f changes",
+		"type part struct{ m *Machine }":                             "names the Machine",
+		"func (g *gossip) f() { _ = g.detector.(*Machine) }":         "names the Machine",
+		"func (m *Machine) f() { m.table.rows[1].refuses = true }":   "changes a field of table",
+		"func (m *Machine) f() { m.refutation.probation.delay++ }":   "changes a field of refutation",
+		"func (m *Machine) f() { _ = &m.table.rows[1] }":             "changes a field of table",
+		"func (m *Machine) f() { m.refutation.probation.extend(0) }": "changes a field of refutation",
+		"func (g *gossip) f() { g.seq++ }":                           "changes a field of env",
+		"func (g *gossip) f() { g.table.set(1, nil, 0) }":            "only setState",
+		"func (m *Machine) f() { m.cfg.Mark() }":                     "doubt.go: f changes",
+		"func (m *Machine) f(s *suspicion) { s.unproven++ }":         "doubt.go: f changes",
+		"func (m *Machine) f() { m.health.NoteSlow() }":              "doubt.go: f changes",
+		"func (m *Machine) f() { _ = m.jitter(1) }":                  "doubt.go: f changes",
 	} {
 		if got := strings.Join(checkOwners(t, bug), "\n"); !strings.Contains(got, want) {
 			t.Errorf("%s: got %q, want %q", bug, got, want)
@@ -59,7 +67,12 @@ func checkOwners(t *testing.T, extra string) (problems []string) {
 			if src.Uses[id] == core.Scope().Lookup("Machine") && receiver != "Machine" {
 				report(n, "line %d names the Machine; give the part a small interface", src.fset.Position(n.Pos()).Line)
 			}
-			for _, target := range src.targets(n) {
+			if m, ok := src.Uses[id].(*types.Func); ok && src.receiverOf(src.bodies[m]) == "table" {
+				if caller := callers[m.Name()]; caller != "" && caller != receiver && caller != fn.Name.Name {
+					report(n, "only %s may call table.%s", caller, m.Name())
+				}
+			}
+			for _, target := range append(src.targets(n), src.changedReceiver(n)...) {
 				if owner := src.ownerOf(target); owner != "" && owner != receiver {
 					report(n, "line %d changes a field of %s; give %[2]s a method", src.fset.Position(n.Pos()).Line, owner)
 				}
@@ -158,7 +171,21 @@ func (s *sources) targets(n ast.Node) []ast.Expr {
 	return nil
 }
 
-// ownerOf returns the owner whose field an expression is part of, or "".
+// changedReceiver returns the receiver in a call of a method that changes
+// something. Another owner is left out, since its methods are the way to it.
+func (s *sources) changedReceiver(n ast.Node) []ast.Expr {
+	sel, ok := n.(*ast.SelectorExpr)
+	if !ok || s.bodies[s.Uses[sel.Sel]] == nil || slices.Contains(owners, typeName(s.TypeOf(sel.X))) {
+		return nil
+	}
+	if !s.changes(s.bodies[s.Uses[sel.Sel]], map[*ast.FuncDecl]bool{}) {
+		return nil
+	}
+	return []ast.Expr{sel.X}
+}
+
+// ownerOf returns the owner whose field an expression is part of, or "". All
+// parts may count, and note things about the message in hand.
 func (s *sources) ownerOf(e ast.Expr) string {
 	switch e := e.(type) {
 	case *ast.StarExpr:
@@ -166,12 +193,28 @@ func (s *sources) ownerOf(e ast.Expr) string {
 	case *ast.IndexExpr:
 		return s.ownerOf(e.X)
 	case *ast.SelectorExpr:
+		if e.Sel.Name == "stats" || e.Sel.Name == "in" {
+			return ""
+		}
+		if field := s.Selections[e]; field != nil && s.isShared(field) {
+			return "env"
+		}
 		if name := typeName(s.TypeOf(e.X)); slices.Contains(owners, name) {
 			return name
 		}
 		return s.ownerOf(e.X)
 	}
 	return ""
+}
+
+// isShared reports whether a field is one of the env that a part embeds.
+func (s *sources) isShared(field *types.Selection) bool {
+	t := field.Recv()
+	if p, ok := t.(*types.Pointer); ok {
+		t = p.Elem()
+	}
+	part, ok := t.Underlying().(*types.Struct)
+	return ok && len(field.Index()) > 1 && part.Field(field.Index()[0]).Name() == "env"
 }
 
 // changes reports whether a function may change more than its own variables.
@@ -186,6 +229,10 @@ func (s *sources) changes(fn *ast.FuncDecl, seen map[*ast.FuncDecl]bool) (found 
 				_, isVariable := target.(*ast.Ident)
 				found = found || !isVariable
 			}
+		}
+		if call, ok := n.(*ast.CallExpr); ok { // of a function in the configuration
+			sel, ok := call.Fun.(*ast.SelectorExpr)
+			found = found || ok && s.Selections[sel] != nil && s.Selections[sel].Kind() == types.FieldVal && sel.Sel.Name != "Connecting"
 		}
 		if id, ok := n.(*ast.Ident); ok {
 			if callee, ok := s.Uses[id].(*types.Func); ok && s.bodies[callee] != nil {

@@ -7,10 +7,10 @@ import (
 	"github.com/swim-go/swim/wire"
 )
 
-// applyClaim applies an update from another node. fromSync means that it comes
+// applyClaim applies an update from another node. fromList means that it comes
 // from a member list and need not be new. spread means that other members
 // should get it.
-func (m *Machine) applyClaim(u *wire.Update, fromSync, spread bool) {
+func (m *Machine) applyClaim(u *wire.Update, fromList, spread bool) {
 	if protocol.CheckUpdate(u) != nil || m.tooFarAhead(u.Epoch) {
 		m.stats.ClaimsInvalid++
 		return
@@ -25,7 +25,7 @@ func (m *Machine) applyClaim(u *wire.Update, fromSync, spread bool) {
 		return
 	}
 	claim := *u
-	if m.doubtsFailure(ref, u, fromSync) {
+	if m.doubtsFailure(ref, u, fromList) {
 		// It has no accuser, because no member has probed the suspect just now.
 		claim.State, claim.From = wire.Suspect, ""
 	}

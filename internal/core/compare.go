@@ -25,8 +25,8 @@ import (
 // The hashes depend on the Seq of the Compare. So two rows that have the same
 // hash by coincidence or by an attack have different ones in the next
 // comparison.
-
-// Over a stream that is no matter, so rows go that way if there are streams. A
+//
+// A stream has no size limit, so rows go that way if there are streams. A
 // request that goes unanswered is repeated on the other path: digests over a
 // stream, and rows in packets.
 

@@ -191,7 +191,7 @@ func (d *departure) sendNotice(ref wire.Ref, n *notice) {
 	msg.Updates = append(msg.Updates, d.table.claim(wire.Self, d.now))
 }
 
-// confirmed is Machine.Confirmed.
+// confirmed counts the members that have acked, and those that needed to know.
 func (d *departure) confirmed() (confirmed, members int) {
 	members = d.detector.present()
 	for i := range d.notices {

@@ -35,7 +35,7 @@ func (t *table) digest(withSelf bool) uint32 {
 		}
 	}
 	if withSelf {
-		sum += t.self().digest()
+		sum += t.rows[wire.Self].digest()
 	}
 	return onWire(sum)
 }
@@ -123,7 +123,7 @@ func (a *antiEntropy) noteAgreement(with wire.Ref, digest uint32) {
 	}
 }
 
-// agreed is Machine.Agreement.
+// agreed returns the agreement with the current digest.
 func (a *antiEntropy) agreed() (have, want int, differs string) {
 	if a.agreement.view == a.detector.digest() {
 		have, differs = len(a.agreement.with), a.agreement.differs

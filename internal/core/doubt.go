@@ -21,9 +21,15 @@ import (
 // The functions change nothing. Their callers act on the answers. Most ask
 // m.health whether the silence may be that of this node.
 //
-// Two more delays come before any input, in package node: the clock of the
-// Machine stands while the process is stopped, and packets that wait in the
-// socket are read before Tick. docs/detection.md has all in one table.
+// By default, a period (ProbeInterval) is 1 s and ProbeTimeout 0.5 s. With two
+// accusers, a suspicion lasts 1.3 s among 3 members and 2.4 s among 128. With
+// one it lasts three times as long, and then waits for the second.
+//
+// Some delays come before any input. In package node, the clock of the Machine
+// stands while the process is stopped, and packets that wait in the socket are
+// read before Tick. Package watch has its own rules for the proof that a
+// process has ended. docs/detection.md has all in one table, with the limits of
+// the tables and admission, which can drop a probe or an update.
 
 // 1. Probe
 
@@ -43,7 +49,7 @@ func (m *Machine) directTimeout(ref wire.Ref) time.Duration {
 	return m.health.Patience(timeout)
 }
 
-// minTimeoutShare is ProbeTimeout divided by the minimum of directTimeout.
+// minTimeoutShare is ProbeTimeout divided by the shortest wait for a response.
 const minTimeoutShare = 5
 
 // relayTimeout returns the time that the target and the relays have after that,
@@ -64,8 +70,26 @@ func (m *Machine) isVoid(p *probe) bool {
 }
 
 // isCutShort reports whether a probe ends without a result at the start of a
-// period. The period became shorter, so the target had too little time.
-func (m *Machine) isCutShort(p *probe) bool { return p.active && m.now < p.endAt }
+// period. If it is still pending then, the period became shorter, and the
+// target had too little time.
+func (p *probe) isCutShort() bool { return p.active }
+
+// congestedProbes is the number of extra probes in each period of a congestion.
+// Failures have to be found in a cluster that is always overloaded, too.
+const congestedProbes = 3
+
+// allowedProbes returns the part of the extra probes for an outage that is sent
+// in this period. refused reports that a port has begun to refuse connections,
+// which that of a slow member does not.
+func (m *Machine) allowedProbes(wanted int, refused bool) int {
+	switch {
+	case m.health.Mute(): // they would only wait here
+		return 0
+	case m.health.Congested() && !refused:
+		return min(wanted, congestedProbes)
+	}
+	return wanted
+}
 
 // 2. Suspicion
 
@@ -80,8 +104,8 @@ const (
 	stuck
 	// unsent: none of its messages could be sent.
 	unsent
-	// crowded: packets are blocked, and there was no place for the stream.
-	crowded
+	// noStream: packets are blocked, and there was no place for the stream.
+	noStream
 	// connecting: its ping still waits for a connection. The probe is extended.
 	connecting
 	// justConnected: it waited until a moment ago. The probe is extended too.
@@ -106,7 +130,7 @@ func (m *Machine) doubtAboutProbe(p *probe) probeDoubt {
 	case p.unsent >= p.sent:
 		return unsent
 	case p.crowded && m.blocksPackets(p.ref):
-		return crowded
+		return noStream
 	case mayExtend && m.isConnecting(p.ref):
 		return connecting
 	case mayExtend && p.wasConnecting:
@@ -211,8 +235,8 @@ func (m *Machine) hearsayGrace(accuser string) (fixed, spread time.Duration) {
 	return m.GossipInterval, m.refutationTime() / 4
 }
 
-// endOf returns the time at which a suspicion is over. A confirmation moves it
-// forward, but leaves time for the response to a last call.
+// endOf returns the time at which a suspicion is over. A confirmation makes it
+// earlier, but leaves time for the response to a last call.
 func (m *Machine) endOf(s *suspicion) time.Duration {
 	end := s.began + s.timeout() + s.grace
 	if s.calledAt != 0 {
@@ -220,6 +244,11 @@ func (m *Machine) endOf(s *suspicion) time.Duration {
 	}
 	return end
 }
+
+// isOutgrown reports whether a suspicion gets new limits after a change of the
+// timing. It only takes longer ones, so that no member fails early because of
+// the change.
+func (m *Machine) isOutgrown(s *suspicion) bool { return m.suspicionTimeout() > s.least }
 
 // 5. Verdict
 
@@ -229,8 +258,9 @@ type verdictDoubt uint8
 
 const (
 	noVerdictDoubt verdictDoubt = iota
-	// congested: responses are late, and many members are suspect. The last
-	// call waits for heldUntil.
+	// congested: two members have responded a period late, or this process was
+	// paused, and many members are suspect. The last call waits for heldUntil,
+	// and a random part of refutationTime.
 	congested
 	// notCalled: the suspect has had no last call. That is due ProbeTimeout
 	// before the end, so it delays the verdict only if it is late.
@@ -244,12 +274,14 @@ const (
 	// At most maxMissedCalls times.
 	callMissed
 	// heardSuspect: the last message came from the suspect, and there is no
-	// other member. It does not hear this node, but it lives. It lasts until
-	// the suspect refutes, admits the suspicion, or is silent.
+	// other member. It does not hear this node, but it lives. There is no bound
+	// while it sends, unless it admits the suspicion: it does so when it finds
+	// that its announced address is wrong.
 	heardSuspect
 	// oneAccuser: no second member has found the suspect silent. A node that
 	// loses most of its packets gets neither acks nor refutations, and would
-	// declare healthy members failed. It lasts until another member confirms.
+	// declare healthy members failed. There is no bound: it lasts until
+	// another member confirms.
 	oneAccuser
 )
 
@@ -289,9 +321,9 @@ const (
 	// manySuspects is the number of suspects from which on a congestion holds
 	// them.
 	manySuspects = 4
-	// It holds a suspicion until that is heldPeriods and heldDelays times its
-	// delay old. Failures have to be found in a cluster that is always
-	// overloaded, too.
+	// It holds a suspicion at most until that is heldPeriods and heldDelays
+	// times its delay old, which is 0 to 2 periods. Failures have to be found
+	// in a cluster that is always overloaded, too.
 	heldPeriods = 10
 	heldDelays  = 25
 )
@@ -323,6 +355,13 @@ func (m *Machine) lastCallTimeout(s *suspicion) time.Duration {
 // maxUnproven is the number of times that oneAccuser doubles lastCallTimeout.
 const maxUnproven = 4
 
+// probesForProof reports whether this node, which is no accuser yet, probes a
+// suspect at once to become the second one. Later, its periodic probes have to
+// do.
+func (m *Machine) probesForProof(s *suspicion) bool {
+	return s.unproven <= maxUnproven || m.fewAccusers()
+}
+
 // fewAccusers reports whether so few members can be a second accuser that this
 // node need not save on its requests to them.
 func (m *Machine) fewAccusers() bool {
@@ -332,9 +371,9 @@ func (m *Machine) fewAccusers() bool {
 // 6. Reports
 
 // doubtsFailure reports whether the verdict of another node about a live member
-// only begins a suspicion here. After a partition, each half has declared the
-// other one failed. If both believed that when they meet again, all members
-// would be failed.
+// only begins a suspicion here, and confirms none. After a partition, each half
+// has declared the other one failed. If both believed that when they meet
+// again, all members would be failed.
 func (m *Machine) doubtsFailure(ref wire.Ref, u *wire.Update, fromList bool) bool {
 	return u.State == wire.Failed && protocol.Live(m.table.rows[ref].state) && (fromList || m.crossedCut(ref, u))
 }
@@ -429,7 +468,9 @@ func (m *Machine) pingsAfterRefusal(ref wire.Ref) int {
 // isAlone reports whether an isolated node gives up all members, and why. It
 // need not wait if all their ports refuse connections: then it is more likely
 // that the processes have ended than that a firewall rejects everything. The
-// time in which it could not send does not count.
+// time in which its transport blocked does not count. The verdicts are for its
+// own users. One becomes that of the row when a later probe of the member
+// fails.
 func (m *Machine) isAlone() (protocol.Reason, bool) {
 	if m.table.allRefuse() {
 		return protocol.PortClosed, true

@@ -41,6 +41,9 @@ func newEnv(cfg Config, now time.Duration) env {
 // all deadlines, so the time never decreases.
 func (e *env) advance(now time.Duration) { e.now, e.in = max(now, e.now), input{} }
 
+// setFailureTiming changes the only settings that can change.
+func (e *env) setFailureTiming(t FailureTiming) { e.FailureTiming = t }
+
 // nextSeq returns the number for another request.
 func (e *env) nextSeq() uint32 {
 	if e.seq++; e.seq >= protocol.FirstWatchSeq {

@@ -57,8 +57,9 @@ func (m *Machine) notePackets(ref wire.Ref, blocked bool) {
 // secondPings is the number of packets that have to be lost as well.
 const secondPings = 2
 
-// reportAfter is the number of such probes after which users are told. In a
-// network that loses many packets, a few in a row are no firewall.
+// reportAfter is the number of probes in a row that only streams answered,
+// after which users are told. In a network that loses many packets, a few in a
+// row are no firewall.
 const reportAfter = 5
 
 // countStreamAck counts a probe that was answered over a stream alone.

@@ -66,7 +66,7 @@ func (a *antiEntropy) joinTime(j *join) time.Duration {
 	return joinTimeout
 }
 
-// knock is Machine.Knock.
+// knock sends a Compare that belongs to no comparison, and returns its number.
 func (a *antiEntropy) knock(addr string, digests []byte) uint32 {
 	msg := a.out.newPacket(addr, protocol.Compare)
 	msg.Seq, msg.Payload = a.nextSeq(), digests
@@ -120,7 +120,7 @@ func (a *antiEntropy) sendSync(j *join) {
 // stream may still bring the whole list.
 const maxPageTries = 4
 
-// streamFailed is Machine.StreamFailed.
+// streamFailed reports whether a join or comparison goes on without its stream.
 func (a *antiEntropy) streamFailed(seq uint32) bool {
 	if seq == a.comparison.seq && seq != 0 {
 		a.comparison.endAt = a.now // see repeatComparison
@@ -177,14 +177,17 @@ func (a *antiEntropy) failJoin(from Path, seq uint32, namesake string) {
 // only reported.
 func (a *antiEntropy) receiveRefusal(from Path, msg *wire.Message) {
 	reason := string(msg.Payload[:min(len(msg.Payload), protocol.MaxReasonBytes)])
-	refused := Event{Kind: Refused, By: a.table.keepName(msg.Sender.Name), Text: reason}
-	switch i := a.joins.find(msg.Seq, from.Stream); {
-	case msg.Seq == 0 || i < 0:
-		a.out.event(refused)
-	case !a.joins.pending[i].packets && !from.Stream:
+	i := a.joins.find(msg.Seq, from.Stream)
+	requested := msg.Seq != 0 && i >= 0
+	if requested && !a.joins.pending[i].packets && !from.Stream {
 		a.stats.MessagesRefused++
-	default:
+		return
+	}
+	refused := Event{Kind: Refused, By: a.table.keepName(msg.Sender.Name), Text: reason}
+	if requested {
 		a.endJoin(i, refused)
+	} else {
+		a.out.event(refused)
 	}
 }
 

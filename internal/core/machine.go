@@ -55,7 +55,7 @@ func New(cfg Config, now time.Duration) *Machine {
 	}
 	e, t, out := &m.env, &m.table, &m.out
 	m.table = newTable(Identity{cfg.Name, cfg.Addr, cfg.Meta, cfg.Token, cfg.Epoch}, m.rng.Uint64(), cfg.Intern)
-	m.out = newOutbox(&m.cfg, t)
+	m.out = newOutbox(e, t)
 	// A random phase, so that nodes that started together do not probe at
 	// the same time.
 	m.probes = probes{next: now + m.jitter(cfg.ProbeInterval)}

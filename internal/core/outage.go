@@ -31,9 +31,6 @@ const (
 	outagePeriods = 2
 	// outageProbes is the number of members that get an extra probe in each period.
 	outageProbes = 32
-	// congestedProbes replaces it during a congestion. Failures have to be found
-	// in a cluster that is always overloaded, too.
-	congestedProbes = 3
 )
 
 // inOutage reports whether many members may have failed.
@@ -63,12 +60,12 @@ func (m *Machine) noteSilence(p *probe, missed int) {
 
 // probeMany probes many members at once during an outage. An isolated node also
 // does, but fewer: one that responds is enough to end the isolation. Once it is
-// alone, its probes have to do. One that cannot send would only queue packets.
+// alone, its periodic probes have to do.
 func (m *Machine) probeMany() {
 	count, refused := outageProbes, m.outage.refused
 	m.outage.refused = false
 	switch {
-	case m.solitude.alone, m.health.Mute():
+	case m.solitude.alone:
 		return
 	case refused && m.health.Silence() > refusedPeriods*m.ProbeInterval:
 		count = maxExtraProbes // it may be the last one, and has to try each port to know
@@ -77,8 +74,8 @@ func (m *Machine) probeMany() {
 	case m.now >= m.outage.until:
 		return
 	}
-	if m.health.Congested() && !refused { // the port of a slow member does not refuse
-		count = min(count, congestedProbes)
+	if count = m.allowedProbes(count, refused); count == 0 {
+		return
 	}
 	for _, ref := range slices.Clone(m.pickResponsive(count, wire.ForGossip, m.probes.periodic.ref)) {
 		m.probeNow(ref)

@@ -11,7 +11,7 @@ import (
 // and events. Its memory is used again, so that steady traffic allocates
 // nothing.
 type outbox struct {
-	cfg   *Config
+	*env
 	table *table
 
 	packets  []Packet
@@ -36,14 +36,6 @@ type replyLimit struct {
 	bytes int
 }
 
-// less returns the limit that is left after a number of bytes.
-func (l replyLimit) less(bytes int) replyLimit {
-	if l.bytes > 0 {
-		l.bytes = max(l.bytes-bytes, 1)
-	}
-	return l
-}
-
 // maxAmplification is the maximum size of the response to an unknown address,
 // divided by the size of the request.
 const maxAmplification = 3
@@ -56,14 +48,14 @@ const (
 	keepEvents  = 256
 )
 
-func newOutbox(cfg *Config, t *table) outbox {
+func newOutbox(e *env, t *table) outbox {
 	// The longest possible header of a packet with updates. What fits after
 	// it fits into any packet, so it blocks no queue and no page.
 	header := wire.Message{
 		Kind: protocol.SyncReply, Seq: 1<<32 - 1, Cursor: 1<<32 - 1,
-		Sender: wire.Sender{Name: cfg.Name, Epoch: 1<<64 - 1, Incarnation: 1<<32 - 1},
+		Sender: wire.Sender{Name: e.cfg.Name, Epoch: 1<<64 - 1, Incarnation: 1<<32 - 1},
 	}
-	return outbox{cfg: cfg, table: t, maxUpdate: cfg.PacketBytes - cfg.MessageSize(&header)}
+	return outbox{env: e, table: t, maxUpdate: e.cfg.PacketBytes - e.cfg.MessageSize(&header)}
 }
 
 // reset removes the outputs and the reply limit of the last input.
@@ -111,10 +103,19 @@ func (o *outbox) limitResponses(from Path, sender string) {
 // unusedLimit returns the part of the reply limit that is left for responses
 // during later inputs.
 func (o *outbox) unusedLimit() replyLimit {
-	if o.limit.bytes == 0 {
-		return o.limit
+	l := o.limit
+	if l.bytes > 0 {
+		l.bytes = max(l.bytes-o.limitedBytes(o.packets), 1)
 	}
-	return o.limit.less(o.limitedBytes(o.packets))
+	return l
+}
+
+// limitAfter returns the part of a reply limit that is left after a message.
+func (o *outbox) limitAfter(l replyLimit, msg *wire.Message) replyLimit {
+	if l.bytes > 0 {
+		l.bytes = max(l.bytes-o.cfg.MessageSize(msg), 1)
+	}
+	return l
 }
 
 // setLimit applies the reply limit of an earlier request.

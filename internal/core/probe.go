@@ -108,7 +108,7 @@ func (m *Machine) startProbe() {
 	// probes and suspicions.
 	m.probes.next = m.now + m.probePeriod()
 	p := &m.probes.periodic
-	if m.isCutShort(p) {
+	if p.isCutShort() {
 		p.active = false
 		m.stats.ProbesCut++
 	}
@@ -236,7 +236,7 @@ func (m *Machine) failProbe(p *probe) {
 	case stuck:
 		m.health.NoteSlow()
 		m.stats.ProbesUnsent++
-	case crowded:
+	case noStream:
 		m.stats.ProbesUnsent++
 	case connecting, justConnected:
 		m.extendProbe(p, doubt == connecting)
@@ -252,13 +252,13 @@ func (m *Machine) failProbe(p *probe) {
 
 // extendProbe gives a probe another ProbeTimeout. That of the period becomes an
 // extra one, because the next one is due.
-func (m *Machine) extendProbe(p *probe, connecting bool) {
+func (m *Machine) extendProbe(p *probe, stillConnecting bool) {
 	if p == &m.probes.periodic {
 		m.health.NoteSlow()
 		p = new(*p)
 		m.probes.extra = append(m.probes.extra, p)
 	}
-	p.active, p.endAt, p.wasConnecting = true, m.now+m.ProbeTimeout, connecting
+	p.active, p.endAt, p.wasConnecting = true, m.now+m.ProbeTimeout, stillConnecting
 	p.extensions++
 }
 

@@ -96,14 +96,15 @@ func (r *refutation) isProven() bool {
 	return r.reach.proven && r.now-r.reach.provenAt <= provenPeriods*r.ProbeInterval
 }
 
-// requestOnePing is Machine.RequestPing.
+// requestOnePing requests a ping that belongs to no check.
 func (r *refutation) requestOnePing(to string) {
 	if !r.isProven() {
 		r.requestPing(r.out.newPacket(to, protocol.PingReq), r.nextSeq())
 	}
 }
 
-// checkAddress is Machine.CheckAddress.
+// checkAddress starts a check if one is needed, and reports whether one is
+// pending.
 func (r *refutation) checkAddress(to string) bool {
 	if r.isProven() || r.table.self().state == wire.Left {
 		return false

@@ -102,6 +102,17 @@ func (m *Machine) findSender(s *wire.Sender) {
 	}
 }
 
+// noteMessage records that a message has arrived from another node.
+func (m *Machine) noteMessage(from Path) {
+	if m.health.Isolated() {
+		m.out.event(Event{Kind: Reconnected})
+	}
+	silence := m.now - m.health.LastHeard()
+	m.health.NoteMessage(m.in.from, from.Stream)
+	m.table.setRefuses(m.in.from, false)
+	m.leaveSolitude(silence)
+}
+
 // applyClaims applies the updates in a message.
 func (m *Machine) applyClaims(from Path, msg *wire.Message) {
 	isSync := msg.Kind == protocol.Sync || msg.Kind == protocol.SyncReply

@@ -113,12 +113,12 @@ type verdict struct {
 // incarnation. The verdict is news also if it comes after a refutation: often
 // the node hears of the suspicion first, and refutes that.
 func (r *refutation) noteVerdict(u *wire.Update) {
-	told := &r.verdict
+	last := &r.verdict
 	if u.State != wire.Failed || r.table.self().state == wire.Left || u.Epoch != r.table.epoch() ||
-		u.Epoch == told.epoch && u.Incarnation <= told.incarnation {
+		u.Epoch == last.epoch && u.Incarnation <= last.incarnation {
 		return
 	}
-	*told = verdict{u.Epoch, u.Incarnation}
+	*last = verdict{u.Epoch, u.Incarnation}
 	r.out.event(Event{Kind: DeclaredFailed, By: r.table.keepName(u.From)})
 }
 
@@ -152,7 +152,7 @@ func (r *refutation) startEpoch(epoch uint64) {
 	r.table.setSelf(r.table.keepIdentity(identity), 0)
 }
 
-// renew is Machine.Renew.
+// renew announces the next epoch.
 func (r *refutation) renew() {
 	if before := r.table.member(wire.Self); before.State != wire.Left {
 		r.startEpoch(before.Epoch + 1)
@@ -213,7 +213,8 @@ func (r *refutation) nextIncarnation(identity *Identity) {
 	}
 }
 
-// setAddr is Machine.SetAddr.
+// setAddr changes the local address, and checks the new one. A refutation that
+// waited because the old one was not reached is sent now.
 func (r *refutation) setAddr(addr string) {
 	if r.identity().Addr == addr {
 		return

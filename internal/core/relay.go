@@ -138,11 +138,11 @@ func (m *Machine) sendNack(r *relay) {
 	if r.isCheck { // without updates: any host can request one in the name of another
 		nack.Payload = []byte(r.asker)
 	} else {
-		m.out.setLimit(r.limit.less(m.cfg.MessageSize(nack)))
+		m.out.setLimit(m.out.limitAfter(r.limit, nack))
 		m.gossip.piggyback(nack)
 		m.out.setLimit(replyLimit{})
 	}
-	r.limit = r.limit.less(m.cfg.MessageSize(nack))
+	r.limit = m.out.limitAfter(r.limit, nack)
 }
 
 // relayTimedOut reports whether a recent indirect probe of a member through

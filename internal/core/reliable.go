@@ -50,7 +50,7 @@ const (
 	SendTimeout = 30 * time.Second
 )
 
-// sendReliable is Machine.SendReliable.
+// sendReliable queues a payload and sends it for the first time.
 func (ms *messages) sendReliable(name string, payload []byte) (seq uint32, known, queued bool) {
 	ref, ok := ms.table.findPeer(name)
 	if !ok {

@@ -52,17 +52,6 @@ func (m *Machine) setIsolated(isolated bool) {
 	m.health.SetIsolated(isolated)
 }
 
-// noteMessage records that a message has arrived from another node.
-func (m *Machine) noteMessage(from Path) {
-	if m.health.Isolated() {
-		m.out.event(Event{Kind: Reconnected})
-	}
-	silence := m.now - m.health.LastHeard()
-	m.health.NoteMessage(m.in.from, from.Stream)
-	m.table.setRefuses(m.in.from, false)
-	m.leaveSolitude(silence)
-}
-
 // keepVerdict makes the private verdict about a member that of its row, since the member
 // was silent for long and does not respond now either. Others are not told: if they know
 // it, they know better.

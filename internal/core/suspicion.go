@@ -120,14 +120,12 @@ func (m *Machine) suspectDeparture(ref wire.Ref, u *wire.Update, spread bool) {
 	}
 }
 
-// SetFailureTiming changes the timing between two inputs. A pending suspicion
-// gets the new limits if they are longer, and another last call before its new
-// end. Otherwise it keeps its own, so that no member fails early because of the
-// change.
+// SetFailureTiming changes the timing between two inputs. A suspicion that
+// becomes longer gets another last call before its new end.
 func (m *Machine) SetFailureTiming(t FailureTiming) {
-	m.FailureTiming = t
+	m.setFailureTiming(t)
 	for _, s := range slices.Clone(m.suspicions.heap) { // schedule changes the order
-		if m.suspicionTimeout() <= s.least {
+		if !m.isOutgrown(s) {
 			continue
 		}
 		s.suspicionLimits = m.suspicionLimits()
@@ -214,7 +212,7 @@ func (m *Machine) seekAccuser(s *suspicion) {
 		m.gossip.disseminate(wire.Update{Member: m.table.member(s.ref), From: m.cfg.Name})
 		return
 	}
-	if s.unproven <= maxUnproven || m.fewAccusers() { // later, the probe of the period has to do
+	if m.probesForProof(s) {
 		m.probeNow(s.ref)
 	}
 }

@@ -41,8 +41,8 @@ func newTable(self Identity, secret uint64, intern func(Identity) *Identity) tab
 	return t
 }
 
-// self returns the row of the local member.
-func (t *table) self() *row { return &t.rows[wire.Self] }
+// self returns a copy of the row of the local member.
+func (t *table) self() row { return t.rows[wire.Self] }
 
 // epoch returns the epoch of the local member.
 func (t *table) epoch() uint64 { return t.self().identity.Epoch }

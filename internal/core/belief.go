@@ -128,9 +128,6 @@ func (m *Machine) setState(ref wire.Ref, u *wire.Update, reason protocol.Reason,
 
 	m.updateSelector(ref, &before, &after)
 	m.neighbour.noteChange(&m.table, ref)
-	if !protocol.Live(after.State) || before.Epoch != after.Epoch {
-		m.messages.noteGone()
-	}
 	if after.State == wire.Suspect {
 		m.startSuspicion(ref, by)
 	} else {
@@ -165,9 +162,17 @@ func (m *Machine) reportChange(ref wire.Ref, before wire.Member, reason protocol
 		(m.in.sender == after.Name || r.flags.has(declared)) {
 		m.tellVerdict(ref, before.Incarnation)
 	}
-	m.out.event(Event{
-		Kind: Changed, Before: before, After: shown, Reason: explain(&before, &after, reason), By: by, Private: m.table.rows[ref].private != 0,
+	m.publish(ref, Event{
+		Before: before, After: shown, Reason: explain(&before, &after, reason), By: by, Private: m.table.rows[ref].private != 0,
 	})
+}
+
+// publish tells the users, and the messages that they have sent, of the change
+// of a member.
+func (m *Machine) publish(ref wire.Ref, e Event) {
+	e.Kind = Changed
+	m.out.event(e)
+	m.messages.noteChange(ref, &e.Before, &e.After)
 }
 
 // tellVerdict tells a member that it was declared failed in an incarnation. If it

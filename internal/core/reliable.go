@@ -16,8 +16,10 @@ type reliableSend struct {
 	epoch   uint64
 	payload []byte
 	tries   int
-	retryAt time.Duration
+	sentAt  time.Duration // the first time
+	retryAt time.Duration // noDeadline if the process is gone
 	endAt   time.Duration
+	refused bool // the port of the member has refused its stream
 }
 
 // receivedID identifies a payload that this node has received.
@@ -53,7 +55,7 @@ const (
 // sendReliable queues a payload and sends it for the first time.
 func (ms *messages) sendReliable(name string, payload []byte) (seq uint32, known, queued bool) {
 	ref, ok := ms.table.findPeer(name)
-	if !ok {
+	if !ok || ms.table.unsettled(ref) {
 		return 0, false, false
 	}
 	ms.makeReliable()
@@ -62,7 +64,7 @@ func (ms *messages) sendReliable(name string, payload []byte) (seq uint32, known
 	}
 	p := reliableSend{
 		seq: ms.nextSeq(), ref: ref, name: ms.table.name(ref), epoch: ms.table.rows[ref].identity.Epoch,
-		payload: payload, endAt: ms.now + SendTimeout,
+		payload: payload, sentAt: ms.now, endAt: ms.now + SendTimeout,
 	}
 	ms.transmit(&p)
 	ms.reliable.bySeq[p.seq] = len(ms.reliable.pending)
@@ -116,15 +118,14 @@ func (ms *messages) tick() {
 	due := noDeadline
 	for i := len(ms.reliable.pending) - 1; i >= 0; i-- { // the last one takes the place of one that ends
 		p := &ms.reliable.pending[i]
-		endAt := ms.endOf(p)
 		switch {
-		case ms.now >= endAt:
+		case ms.now >= p.endAt:
 			ms.endReliable(p, Undelivered)
 			continue
 		case ms.now >= p.retryAt:
 			ms.transmit(p)
 		}
-		due = min(due, p.retryAt, endAt)
+		due = min(due, p.retryAt, p.endAt)
 	}
 	// Thousands may be due one after the other. Those of a short time are looked at
 	// together.
@@ -147,31 +148,46 @@ func (ms *messages) endReliable(p *reliableSend, kind EventKind) {
 // failed member wait. A healthy one refutes its failure before.
 const forsakeAfter = 5
 
-// endOf returns the time at which a payload fails, unless the state of its
-// receiver changes.
-func (ms *messages) endOf(p *reliableSend) time.Duration {
-	switch {
-	case !ms.table.is(p.ref, p.name, p.epoch), ms.table.rows[p.ref].state == wire.Left:
-		return ms.now // that process does not return
-	case ms.table.rows[p.ref].state == wire.Failed:
-		return min(p.endAt, ms.table.changed[p.ref]+forsakeAfter*ms.ProbeInterval)
+// noteChange follows the change of a member that users see.
+func (ms *messages) noteChange(ref wire.Ref, before, after *wire.Member) {
+	stays := protocol.Live(before.State) && protocol.Live(after.State) && before.Epoch == after.Epoch
+	if ms.reliable == nil || before.State == 0 || stays {
+		return
 	}
-	return p.endAt
-}
-
-// noteGone makes tick look at the payloads in time, because a process is gone.
-func (ms *messages) noteGone() {
-	if ms.reliable != nil && len(ms.reliable.pending) > 0 {
-		ms.reliable.expect(ms.now + forsakeAfter*ms.ProbeInterval)
+	for i := range ms.reliable.pending {
+		if p := &ms.reliable.pending[i]; p.ref == ref {
+			ms.reschedule(p)
+		}
 	}
 }
 
-// retrySoon retries a payload whose stream has failed.
-func (ms *messages) retrySoon(seq uint32) {
+// noteUnsent follows the failure of a payload's stream.
+func (ms *messages) noteUnsent(seq uint32, cause Cause) {
 	if p := ms.reliable.find(seq); p != nil {
-		p.retryAt = min(p.retryAt, ms.now+ms.ProbeTimeout)
-		ms.reliable.expect(p.retryAt)
+		p.refused = cause == PortClosed && !ms.table.rows[p.ref].flags.has(streamsBlocked)
+		ms.reschedule(p)
 	}
+}
+
+// reschedule sets the next attempt and the end of a payload by the state of its
+// receiver.
+func (ms *messages) reschedule(p *reliableSend) {
+	soon := ms.now + ms.ProbeTimeout
+	var state wire.State
+	if ms.table.is(p.ref, p.name, p.epoch) {
+		state = ms.table.view(p.ref).State
+	}
+	switch {
+	case protocol.Live(state):
+		p.retryAt, p.endAt = min(p.retryAt, soon), p.sentAt+SendTimeout
+	case state != wire.Failed: // the process has gone, but its receipt may be on the way
+		p.retryAt, p.endAt = noDeadline, min(p.endAt, soon)
+	case p.refused: // no process is there to refute the verdict
+		p.endAt = ms.now
+	default:
+		p.retryAt, p.endAt = min(p.retryAt, soon), min(p.endAt, ms.now+forsakeAfter*ms.ProbeInterval)
+	}
+	ms.reliable.expect(min(p.retryAt, p.endAt))
 }
 
 // acknowledge sends a receipt and reports whether the payload is new. If the

@@ -180,37 +180,3 @@ func TestLettersAreBounded(t *testing.T) {
 		}
 	}
 }
-
-// A payload outlasts a verdict that its receiver refutes within five periods.
-// Otherwise it fails then, however long it would wait for its next attempt.
-func TestLettersWaitForARefutation(t *testing.T) {
-	for _, refutes := range []bool{false, true} {
-		for _, verdictAt := range []time.Duration{0, 16 * time.Second} {
-			b := newBench(t)
-			b.meet("b", "c", "d")
-			seq, _, _ := b.m.SendReliable(b.now, "b", make([]byte, 2*budget))
-			b.keepWell(verdictAt)
-			b.gossip("c", claim("b", 0, wire.Failed, "c"))
-			var givenUp time.Duration
-			watch := func() {
-				if b.count(core.Undelivered) > 0 {
-					givenUp = b.now - verdictAt
-				}
-			}
-			b.tickByTick(verdictAt+4900*time.Millisecond, watch)
-			want := 5 * time.Second
-			if refutes {
-				b.gossip("b", claim("b", 1, wire.Alive, ""))
-				want = 0
-			}
-			b.tickByTick(verdictAt+6*time.Second, watch)
-			if givenUp < want || givenUp > want+want/100 {
-				t.Errorf("verdict at %v, refuted: %v: given up after %v, want %v", verdictAt, refutes, givenUp, want)
-			}
-			b.receive("b", wire.Message{Kind: protocol.Receipt, Seq: seq, Target: "self"})
-			if acknowledged := b.count(core.Acknowledged) == 1; acknowledged != refutes {
-				t.Errorf("verdict at %v, refuted: %v: acknowledged: %v", verdictAt, refutes, acknowledged)
-			}
-		}
-	}
-}

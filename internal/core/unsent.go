@@ -29,7 +29,7 @@ const (
 func (m *Machine) Unsent(now time.Duration, seq uint32, cause Cause) {
 	m.begin(now)
 	m.departure.failNotice(seq, cause == PortClosed)
-	m.messages.retrySoon(seq)
+	m.messages.noteUnsent(seq, cause)
 	if p := m.probes.find(seq); p != nil {
 		m.noteUnsent(p, cause)
 	}

@@ -1,0 +1,118 @@
+package core_test
+
+import (
+	"testing"
+	"time"
+
+	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/protocol"
+	"github.com/swim-go/swim/wire"
+)
+
+// The end of a payload depends on the state of its receiver as users see it, and
+// not on the time of its next attempt.
+func TestLettersEndWithTheirReceiver(t *testing.T) {
+	const s, timeout = time.Second, core.SendTimeout
+	type step func(b *bench, seq uint32)
+	told := func(u wire.Update) step { return func(b *bench, _ uint32) { b.gossip("c", u) } }
+	old, restarted := claim("b", 0, wire.Failed, "c"), claim("b", 0, wire.Alive, "")
+	old.Age, restarted.Epoch = 10, 2
+	var (
+		fails, refutes = told(claim("b", 0, wire.Failed, "c")), told(claim("b", 1, wire.Alive, ""))
+		leaves         = told(claim("b", 0, wire.Left, ""))
+		refuses        = func(b *bench, seq uint32) { b.m.Unsent(b.now, seq, core.PortClosed) }
+		replaced       = told(claim("e", 0, wire.Alive, "")) // the table is full, so e takes the row of b
+	)
+	for name, test := range map[string]struct {
+		steps []step // 200 ms apart
+		want  time.Duration
+	}{
+		"it fails":                           {[]step{fails}, 5 * s},
+		"an old verdict arrives":             {[]step{told(old)}, 5 * s},
+		"it refutes":                         {[]step{fails, refutes}, timeout},
+		"it fails again":                     {[]step{fails, refutes, told(claim("b", 1, wire.Failed, "c"))}, 5*s + 2*s/5},
+		"it fails, and its port refuses":     {[]step{fails, refuses}, s / 5},
+		"its port refuses, and it fails":     {[]step{refuses, fails}, s / 5},
+		"its port refuses, but it lives":     {[]step{refuses}, timeout},
+		"it leaves":                          {[]step{leaves}, s / 2},
+		"it refutes a forged departure":      {[]step{leaves, refutes}, timeout},
+		"it restarts":                        {[]step{told(restarted)}, s / 2},
+		"it fails, and another gets its row": {[]step{fails, replaced}, s/5 + s/2},
+	} {
+		for _, start := range []time.Duration{0, 16 * s, 28 * s} {
+			b := newBench(t, func(c *core.Config) { c.MaxMembers = 4 })
+			b.meet("b", "c", "d")
+			seq, _, _ := b.m.SendReliable(b.now, "b", make([]byte, 2*budget))
+			var ended time.Duration
+			run := func(d time.Duration) {
+				for end := b.now + d; b.now < end && ended == 0; {
+					b.tickByTick(b.now+s/100, func() { ended = max(ended, b.watchLetter(name)) })
+				}
+			}
+			run(start)
+			for _, step := range test.steps {
+				step(b, seq)
+				run(s / 5)
+			}
+			run(2 * timeout)
+			if want := min(start+test.want, timeout); ended < want || ended > want+s/50 {
+				t.Errorf("%s at %v: given up at %v, want %v", name, start, ended, want)
+			}
+		}
+	}
+}
+
+// watchLetter acks the pings of the last input. It returns the time if a payload
+// to b has failed, and otherwise 0.
+func (b *bench) watchLetter(name string) (ended time.Duration) {
+	if b.count(core.Undelivered) > 0 {
+		ended = b.now
+	}
+	for _, p := range b.packets {
+		if p.Msg.Kind == protocol.User && p.To != addr("b") {
+			b.t.Errorf("%s: the payload goes to %q", name, p.To)
+		}
+	}
+	for _, p := range of(protocol.Ping, b.packets) {
+		if m, _ := b.m.Member(p.Msg.Target); m.State == wire.Alive && p.Msg.Target != "self" {
+			b.receiveFrom(core.Path{Addr: p.To}, m.Name, wire.Message{
+				Kind: protocol.Ack, Seq: p.Msg.Seq, Sender: wire.Sender{Name: m.Name, Epoch: m.Epoch, Incarnation: m.Incarnation},
+			})
+		}
+	}
+	return ended
+}
+
+// A member that has refuted its failure gets the payload at once, however long
+// the next attempt would have waited.
+func TestLetterIsSentAgainAfterARefutation(t *testing.T) {
+	b := newBench(t)
+	b.meet("b", "c", "d")
+	seq, _, _ := b.m.SendReliable(b.now, "b", make([]byte, 2*budget))
+	b.keepWell(16 * time.Second)
+	b.gossip("c", claim("b", 0, wire.Failed, "c"))
+	b.keepWell(4 * time.Second)
+	b.gossip("b", claim("b", 1, wire.Alive, ""))
+	if refuted, again := b.now, b.next(protocol.User); again.at > refuted+time.Second {
+		t.Errorf("sent again after %v", again.at-refuted)
+	}
+	if b.receive("b", wire.Message{Kind: protocol.Receipt, Seq: seq, Target: "self"}); b.count(core.Acknowledged) != 1 {
+		t.Errorf("the receipt causes %+v", b.events)
+	}
+}
+
+// A verdict that a node has reached alone counts as any other.
+func TestLettersOfANodeThatIsAlone(t *testing.T) {
+	b := newBench(t)
+	b.meet("b")
+	b.m.SendReliable(b.now, "b", nil)
+	b.m.EndedUnseen(b.now, "b", 1)
+	if _, known, _ := b.m.SendReliable(b.now, "b", nil); known || b.state("b") != wire.Failed {
+		t.Errorf("b is %v, and a payload for it is queued: %v", b.state("b"), known)
+	}
+	ended := 0
+	b.tickByTick(5*time.Second+100*time.Millisecond, func() { ended += b.count(core.Undelivered) })
+	if ended != 1 {
+		t.Errorf("%d payloads have failed after five periods, want 1", ended)
+	}
+}

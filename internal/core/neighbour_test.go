@@ -2,6 +2,7 @@ package core_test
 
 import (
 	"cmp"
+	"math/rand/v2"
 	"slices"
 	"testing"
 	"time"
@@ -42,4 +43,21 @@ func TestNeighbourIsTheNextOnTheRing(t *testing.T) {
 			t.Errorf("%s: %s should get every second probe: %v", name, test.want, probes)
 		}
 	}
+	b := newBench(t, func(c *core.Config) { c.Neighbours, c.Selector = true, new(ringOnly) })
+	b.meet(ring[1:]...)
+	for _, step := range []struct {
+		update wire.Update
+		want   string
+	}{{changed, ring[1]}, {claim(ring[0], 0, wire.Alive, ""), ring[0]}, {suspect, ring[1]}} {
+		b.gossip(ring[5], step.update)
+		p := b.next(protocol.Ping)
+		if b.ack(p.Packet); p.Msg.Target != step.want {
+			t.Errorf("after %+v, %s is probed, want %s", step.update, p.Msg.Target, step.want)
+		}
+	}
 }
+
+// ringOnly is a selector that leaves all probes to the ring.
+type ringOnly struct{ inOrder }
+
+func (*ringOnly) Next(*rand.Rand) (wire.Ref, bool) { return 0, false }

@@ -188,19 +188,27 @@ func (r *refutation) endProbation() {
 // directly, because it may be among no live members that this node knows.
 func (r *refutation) refuteVerdict() {
 	p := &r.probation
-	p.waiting, p.returnAt = false, 0
 	if r.table.self().state == wire.Left {
+		p.waiting, p.returnAt = false, 0
 		return
 	}
-	before := r.table.member(wire.Self)
-	if p.identity != nil {
-		r.table.setSelf(r.table.keepIdentity(r.identity()), before.Incarnation)
-		p.identity = nil
-	}
-	r.refuteAbove(p.incarnation, before)
+	r.refuteAbove(p.incarnation, r.table.member(wire.Self))
 	if ref, ok := r.table.find(p.accuser); ok && ref != wire.Self {
 		r.out.addUpdate(r.out.newPacketFor(ref, protocol.Gossip), r.claim())
 	}
+}
+
+// endWait ends the delay, because a refutation is about to tell the others that
+// this node lives. It has to have the changes that have waited.
+func (r *refutation) endWait() {
+	p := &r.probation
+	if p.unreached { // the node still describes itself as before; see claim
+		return
+	}
+	if p.identity != nil {
+		r.table.setSelf(r.table.keepIdentity(r.identity()), r.table.self().incarnation)
+	}
+	p.waiting, p.returnAt, p.identity = false, 0, nil
 }
 
 // clearProbation ends the probation and forgets all verdicts. It does not make

@@ -268,3 +268,32 @@ func TestMoveDuringProbation(t *testing.T) {
 		t.Errorf("it announces %q; on probation: %v, unreached: %v", got, b.m.OnProbation(), b.m.Unreached())
 	}
 }
+
+// Whatever makes a node refute during its probation, that ends it, and announces
+// the changes that have waited.
+func TestEachRefutationEndsAProbation(t *testing.T) {
+	for name, cause := range map[string]func(b *bench){
+		"one peer is left": func(b *bench) {
+			b.gossip("c", claim("b", 0, wire.Left, ""), claim("d", 0, wire.Left, ""))
+			b.judged("c")
+		},
+		"a later suspicion": func(b *bench) { b.gossip("c", claim("self", 2, wire.Suspect, "c")) },
+		"another epoch":     func(b *bench) { b.m.Renew(b.now) },
+	} {
+		b := newBench(t)
+		b.meet("b", "c", "d")
+		b.judged("c")
+		b.judged("c")
+		before := b.m.Local()
+		b.m.SetToken(b.now, "new")
+		b.m.SetAddr(b.now, "elsewhere")
+		b.collect()
+		if u := b.only(protocol.PingReq).Msg.Updates[0]; u.Addr != "elsewhere" || u.Token != "new" {
+			t.Errorf("%s: the address check is for %+v", name, u)
+		}
+		cause(b)
+		if got := b.m.Local(); got.Addr != "elsewhere" || got.Token != "new" || !wire.Supersedes(&got, &before) || b.m.OnProbation() {
+			t.Errorf("%s: it announces %+v; on probation: %v", name, got, b.m.OnProbation())
+		}
+	}
+}

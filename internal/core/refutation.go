@@ -135,6 +135,7 @@ func (r *refutation) refuteAbove(incarnation uint32, before wire.Member) {
 // refute announces the new incarnation of the local member. A suspicion is a
 // sign that this node is slow (Lifeguard IV-A).
 func (r *refutation) refute(before wire.Member) {
+	r.endWait()
 	r.told.wrong = true
 	r.stats.Refutations++
 	r.health.NoteSlow()

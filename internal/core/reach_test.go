@@ -245,3 +245,15 @@ func TestRefutationWaitsForTheStreamOfACheck(t *testing.T) {
 		t.Errorf("incarnation %d after the ping, want 1", got)
 	}
 }
+
+// A new epoch does not make an address reachable, so the refutation still waits.
+func TestRenewKeepsAnUnreachedNodeWaiting(t *testing.T) {
+	b := newBench(t, noProbes)
+	b.meet("b", "c", "d")
+	b.gossip("b", claim("self", 0, wire.Suspect, "b"))
+	b.failChecks(time.Second)
+	b.judged("b")
+	if b.m.Renew(b.now); !b.m.OnProbation() {
+		t.Error("it no longer waits")
+	}
+}

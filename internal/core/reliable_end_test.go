@@ -116,3 +116,28 @@ func TestLettersOfANodeThatIsAlone(t *testing.T) {
 		t.Errorf("%d payloads have failed after five periods, want 1", ended)
 	}
 }
+
+// The host of a member whose streams are blocked always refuses them. That does
+// not show that its process has ended.
+func TestLetterOutlastsARefusalOfBlockedStreams(t *testing.T) {
+	b := newBench(t, func(c *core.Config) { c.SyncInterval = 10 * time.Second })
+	b.meet("b", "c", "d")
+	for b.now < time.Minute && !b.m.StreamsBlocked("b") {
+		for _, p := range b.until(b.now + 50*time.Millisecond) {
+			switch {
+			case p.Msg.Kind == protocol.Ping:
+				b.ack(p.Packet)
+			case p.Msg.Kind == protocol.Compare && !p.Stream:
+				b.receive("b", wire.Message{Kind: protocol.Comparison, Seq: p.Msg.Seq, Payload: []byte{0}})
+			}
+		}
+	}
+	seq, _, _ := b.m.SendReliable(b.now, "b", make([]byte, 2*budget))
+	b.m.Unsent(b.now, seq, core.PortClosed)
+	b.gossip("c", claim("b", 0, wire.Failed, "c"))
+	b.tickByTick(b.now+4*time.Second, func() {
+		if b.count(core.Undelivered) > 0 {
+			t.Errorf("given up; streams are blocked: %v", b.m.StreamsBlocked("b"))
+		}
+	})
+}

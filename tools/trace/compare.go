@@ -36,7 +36,7 @@ func compare(ctx context.Context, versions [2]*version, seeds []string, out io.W
 		}
 	}
 	if len(differing) == 0 {
-		fmt.Fprintf(out, "identical: %v and %v, %d seeds, %d inputs\n", older, newer, len(sums[0]), inputs)
+		fmt.Fprintf(out, "identical outputs of internal/core: %v and %v, %d seeds, %d inputs\n", older, newer, len(sums[0]), inputs)
 		return nil
 	}
 	fmt.Fprintf(out, "different: %v and %v, %d of %d seeds\n", older, newer, len(differing), len(sums[0]))

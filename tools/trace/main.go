@@ -1,16 +1,20 @@
-// Command trace shows whether two commits have the same protocol behaviour. It
+// Command trace shows whether internal/core behaves the same in two commits. It
 // runs the trace of internal/sim in both: seeded clusters with random faults
-// and commands, and a checksum of all outputs of their Machines. From the root:
+// and commands, and a checksum of all outputs of core.Machine. From the root:
 //
 //	go -C tools run ./trace [-seeds N | -seed N] OLD [NEW]
 //
-// NEW is the working tree by default. The exit status is 0 if the traces are
-// identical, 1 if they differ, and 2 after an error. For a difference, trace
-// prints the first input with other outputs.
+// NEW is the working tree by default. For a difference, trace prints the first
+// input with other outputs. The exit status is 0 if the traces are identical, 1
+// if they differ, and 2 after an error. go run reports both 1 and 2 as 1, so a
+// script that tells them apart has to build the command.
 //
 // OLD runs the files internal/sim/trace*_test.go of NEW if they compile there,
-// and otherwise its own. The trace covers internal/core, not internal/node. A
-// change of the simulator, codec, selector or disseminator can change it too.
+// and otherwise its own. A change of the simulator, codec, selector or
+// disseminator can change the trace too.
+//
+// The trace does not cover internal/watch, internal/broadcast or internal/node:
+// it is identical after any change to them.
 package main
 
 import (

@@ -80,7 +80,7 @@ func (r repository) want(args string, status int, texts ...string) {
 		got = 2
 		fmt.Fprint(&out, err)
 	}
-	if got != status || strings.HasPrefix(out.String(), "identical") != (status == 0) {
+	if got != status || strings.HasPrefix(out.String(), "identical outputs of internal/core:") != (status == 0) {
 		r.t.Errorf("trace %s: status %d, want %d:\n%s", args, got, status, &out)
 	}
 	for _, text := range texts {

@@ -60,7 +60,7 @@ func (n *Node) receiveNow(in *inbound) bool {
 }
 
 // submit gives a message from a stream to the loop and returns the response, or
-// nil if there is none.
+// nil if there is none. The caller holds a coding place, for refuseMerge.
 func (n *Node) submit(ctx context.Context, in *inbound) (*wire.Message, error) {
 	if err := n.admission.vetSender(&in.msg); err != nil {
 		return nil, err

@@ -27,8 +27,10 @@ import (
 //	rate.go, unopened.go         limits of time and memory
 //	rejection.go, refusal.go     why a peer was not understood
 //
-// Any goroutine may call its methods, except send, queued and tidy: they use
-// the outbox, and need the turn.
+// Any goroutine may call its methods, except for these, which need the turn:
+//   - send, queued and tidy use the outbox.
+//   - dial, post and reply read a message of a Machine, which is valid only
+//     until the next input.
 type port struct {
 	*goroutines
 	cfg      portConfig
@@ -70,7 +72,8 @@ type handler interface {
 	// returns false if the node is closing.
 	takePacket(in *inbound) bool
 	// submit processes a message from a stream and returns the response, or
-	// nil if there is none.
+	// nil if there is none. The caller holds a place in port.coding, which
+	// submit gives up while Config.Merge runs; see yieldCoding.
 	submit(ctx context.Context, in *inbound) (*wire.Message, error)
 	// unanswered returns why a request got no response, or nil if the peer
 	// need not be told.

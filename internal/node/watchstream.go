@@ -149,7 +149,7 @@ func (p *port) hold(watcher string, conn net.Conn) {
 	_ = conn.SetDeadline(expiry(conn))
 	if p.watchers.enter(watcher, conn) {
 		defer p.watchers.leave(watcher, conn)
-		defer context.AfterFunc(p.watchers.dismissed, func() { dismiss(conn) })()
+		defer context.AfterFunc(p.watchers.dismissed, func() { endHold(conn) })()
 		var b [1]byte
 		_, _ = conn.Read(b[:]) // the watcher sends nothing
 	} else {
@@ -193,7 +193,7 @@ func (w *watchers) enter(name string, conn net.Conn) bool {
 		return false
 	}
 	if before != nil {
-		dismiss(before)
+		endHold(before)
 	}
 	if w.byName == nil {
 		w.byName = make(map[string]net.Conn)
@@ -214,9 +214,9 @@ func (w *watchers) dismiss(name string) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if conn := w.byName[name]; conn != nil {
-		dismiss(conn)
+		endHold(conn)
 	}
 }
 
-// dismiss lets hold say goodbye and close a stream.
-func dismiss(conn net.Conn) { _ = conn.SetReadDeadline(time.Unix(1, 0)) }
+// endHold lets hold say goodbye and close a stream.
+func endHold(conn net.Conn) { _ = conn.SetReadDeadline(time.Unix(1, 0)) }

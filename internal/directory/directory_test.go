@@ -121,6 +121,13 @@ func TestDirectoryKeepsUpWithOurRefutations(t *testing.T) {
 	}
 }
 
+func TestUnknownPeerAllocatesNothing(t *testing.T) {
+	d, names := filledDirectory(10), []string{"unknown"}
+	if allocs := testing.AllocsPerRun(10, func() { d.Peers(names) }); allocs != 0 {
+		t.Errorf("%v allocations", allocs)
+	}
+}
+
 // testDirectory returns the directory of a transport whose packets come from
 // the addresses that packets are sent to.
 func testDirectory(self wire.Member) *Directory {

@@ -150,9 +150,12 @@ func (d *Directory) Peers(names []string) []Peer {
 	if len(names) == 0 {
 		names = slices.Sorted(maps.Keys(d.members))
 	}
-	peers := make([]Peer, 0, len(names))
+	var peers []Peer
 	for _, name := range names {
 		if e, ok := d.members[name]; ok && name != d.self {
+			if peers == nil { // an unknown name allocates nothing
+				peers = make([]Peer, 0, len(names))
+			}
 			peers = append(peers, e.peer())
 		}
 	}

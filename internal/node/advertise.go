@@ -2,6 +2,9 @@ package node
 
 import (
 	"context"
+	"net"
+	"strconv"
+	"strings"
 	"time"
 
 	"github.com/swim-go/swim/internal/core"
@@ -83,6 +86,7 @@ func (n *Node) findAddress() {
 			if addr == "" || addr == before {
 				return
 			}
+			n.warnIfExposed(addr)
 			if n.follower.found(addr); n.follows && len(addr) <= n.cfg.MaxAddrBytes {
 				n.log.info("address of this host changed", "before", n.machine.Local().Addr, "addr", addr)
 				n.machine.SetAddr(now, addr)
@@ -90,6 +94,29 @@ func (n *Node) findAddress() {
 		})
 	}()
 	addr = n.layers.transport.Addr()
+}
+
+// warnIfExposed warns once that the node trusts the network, as soon as it
+// knows that other hosts may reach its transport, which has the address addr.
+// That can be long after Start: a transport that binds all addresses has a
+// loopback address until the network is up.
+func (n *Node) warnIfExposed(addr string) {
+	if !n.warned && n.layers.trustsNetwork() && (n.cfg.BindsAll || isExposed(addr)) {
+		n.warned = true
+		n.log.warn("no Sealer: every packet from the network is trusted", "addr", addr)
+	}
+}
+
+// isExposed reports whether addr is a host and a port number, and the host is
+// not known to be local. A Transport may give a host name instead of an IP
+// address, or use a notation of its own, such as "unix:/run/a.sock".
+func isExposed(addr string) bool {
+	host, port, err := net.SplitHostPort(addr)
+	if err != nil {
+		return false
+	}
+	_, err = strconv.ParseUint(port, 10, 16)
+	return err == nil && !strings.EqualFold(host, "localhost") && !isLoopback(addr)
 }
 
 // addressCheck is the check whether other members reach this node at the address

@@ -3,8 +3,6 @@ package swim_test
 import (
 	"fmt"
 	"go/ast"
-	"go/importer"
-	"go/parser"
 	"go/token"
 	"go/types"
 	"path/filepath"
@@ -52,19 +50,16 @@ func TestOwnerRulesCatch(t *testing.T) {
 // extra as a further part of doubt.go: no part can reach the Machine, only an
 // owner changes its fields, and the functions in doubt.go change nothing.
 func checkOwners(t *testing.T, extra string) (problems []string) {
-	src := &sources{t: t, extra: extra, fset: token.NewFileSet(), packages: map[string]*types.Package{}, bodies: map[types.Object]*ast.FuncDecl{}}
-	src.Types, src.Selections = map[ast.Expr]types.TypeAndValue{}, map[*ast.SelectorExpr]*types.Selection{}
-	src.Defs, src.Uses = map[*ast.Ident]types.Object{}, map[*ast.Ident]types.Object{}
-	core, _ := src.Import(module + "/internal/core")
+	src := load(t, "internal/core", "doubt.go", extra)
 	report := func(at ast.Node, format string, args ...any) {
 		problems = append(problems, filepath.Base(src.fset.File(at.Pos()).Name())+": "+fmt.Sprintf(format, args...))
 	}
-	for _, decl := range src.core {
+	for _, decl := range src.decls {
 		fn, _ := decl.(*ast.FuncDecl)
 		receiver := src.receiverOf(fn)
 		ast.Inspect(decl, func(n ast.Node) bool {
 			id, _ := n.(*ast.Ident)
-			if src.Uses[id] == core.Scope().Lookup("Machine") && receiver != "Machine" {
+			if src.Uses[id] == src.pkg.Scope().Lookup("Machine") && receiver != "Machine" {
 				report(n, "line %d names the Machine; give the part a small interface", src.fset.Position(n.Pos()).Line)
 			}
 			if m, ok := src.Uses[id].(*types.Func); ok && src.receiverOf(src.bodies[m]) == "table" {
@@ -84,72 +79,6 @@ func checkOwners(t *testing.T, extra string) (problems []string) {
 		}
 	}
 	return problems
-}
-
-// sources holds packages of this module with their types.
-type sources struct {
-	types.Info
-	t        *testing.T
-	extra    string
-	fset     *token.FileSet
-	packages map[string]*types.Package
-	bodies   map[types.Object]*ast.FuncDecl
-	core     []ast.Decl
-}
-
-var standard = importer.Default()
-
-func (s *sources) Import(path string) (*types.Package, error) {
-	dir, ours := strings.CutPrefix(path, module+"/")
-	if !ours {
-		return standard.Import(path)
-	}
-	if pkg := s.packages[path]; pkg != nil {
-		return pkg, nil
-	}
-	var files []*ast.File
-	parse := func(name string, text any) {
-		file, err := parser.ParseFile(s.fset, name, text, 0)
-		if err != nil {
-			s.t.Fatal(err)
-		}
-		files = append(files, file)
-	}
-	for _, name := range goFiles(s.t, dir) {
-		parse(name, nil)
-	}
-	if dir == "internal/core" {
-		parse("extra/doubt.go", "package core\n"+s.extra)
-	}
-	pkg, err := (&types.Config{Importer: s}).Check(path, s.fset, files, &s.Info)
-	if err != nil {
-		s.t.Fatal(err)
-	}
-	for _, file := range files {
-		for _, decl := range file.Decls {
-			if fn, ok := decl.(*ast.FuncDecl); ok {
-				s.bodies[s.Defs[fn.Name]] = fn
-			}
-			if dir == "internal/core" {
-				s.core = append(s.core, decl)
-			}
-		}
-	}
-	s.packages[path] = pkg
-	return pkg, nil
-}
-
-// receiverOf returns the type that a function is a method or the constructor
-// of.
-func (s *sources) receiverOf(fn *ast.FuncDecl) string {
-	switch {
-	case fn == nil:
-	case fn.Recv != nil:
-		return typeName(s.TypeOf(fn.Recv.List[0].Type))
-	case strings.HasPrefix(strings.ToLower(fn.Name.Name), "new") && fn.Type.Results != nil:
-		return typeName(s.TypeOf(fn.Type.Results.List[0].Type))
-	}
-	return ""
 }
 
 // targets returns the expressions that a node changes, or takes the address of.
@@ -244,14 +173,4 @@ func (s *sources) changes(fn *ast.FuncDecl, seen map[*ast.FuncDecl]bool) (found 
 		return !found
 	})
 	return found
-}
-
-func typeName(t types.Type) string {
-	if p, ok := t.(*types.Pointer); ok {
-		t = p.Elem()
-	}
-	if named, ok := t.(*types.Named); ok {
-		return named.Obj().Name()
-	}
-	return ""
 }

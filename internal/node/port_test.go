@@ -2,15 +2,9 @@ package node
 
 import (
 	"fmt"
-	"go/ast"
-	"go/parser"
-	"go/token"
-	"go/types"
 	"maps"
-	"path/filepath"
 	"reflect"
 	"slices"
-	"strings"
 	"testing"
 
 	"github.com/swim-go/swim/internal/broadcast"
@@ -30,7 +24,8 @@ var ofTheLoop = []reflect.Type{
 }
 
 // The goroutines of the port do not have the turn, so its fields must not lead
-// to the state of the loop, however indirectly.
+// to the state of the loop, however indirectly. TestPortKeepsItsBorder in the
+// root package checks its code.
 func TestPortCannotReachTheLoop(t *testing.T) {
 	if path := pathToLoop(reflect.TypeFor[port](), map[reflect.Type]bool{}); path != "" {
 		t.Errorf("port%s", path)
@@ -94,54 +89,4 @@ func pathToLoop(t reflect.Type, seen map[reflect.Type]bool) string {
 		}
 	}
 	return ""
-}
-
-// The port is no package, so the compiler does not guard its border. Its
-// methods must not get a Node or a Machine as an argument or by a type
-// assertion, and other code must not use its fields.
-func TestPortKeepsItsBorder(t *testing.T) {
-	files, err := filepath.Glob("*.go")
-	if err != nil {
-		t.Fatal(err)
-	}
-	fset, methods := token.NewFileSet(), 0
-	for _, name := range files {
-		if strings.HasSuffix(name, "_test.go") {
-			continue
-		}
-		file, err := parser.ParseFile(fset, name, nil, 0)
-		if err != nil {
-			t.Fatal(err)
-		}
-		for _, decl := range file.Decls {
-			f, ok := decl.(*ast.FuncDecl)
-			inPort := ok && f.Recv != nil && types.ExprString(f.Recv.List[0].Type) == "*port"
-			if inPort {
-				methods++
-			}
-			for n := range ast.Preorder(decl) {
-				if inPort && namesLoop(n) || !inPort && isPortField(n) {
-					t.Errorf("%v: %s crosses the border of the port", fset.Position(n.Pos()), types.ExprString(n.(ast.Expr)))
-				}
-			}
-		}
-	}
-	if methods == 0 {
-		t.Error("the port has no methods; the rule guards nothing")
-	}
-}
-
-func namesLoop(n ast.Node) bool {
-	id, ok := n.(*ast.Ident)
-	return ok && (id.Name == "Node" || id.Name == "Machine")
-}
-
-// isPortField reports whether n has the form x.port.field.
-func isPortField(n ast.Node) bool {
-	s, ok := n.(*ast.SelectorExpr)
-	if !ok || !strings.HasSuffix(types.ExprString(s.X), ".port") {
-		return false
-	}
-	_, isField := reflect.TypeFor[port]().FieldByName(s.Sel.Name)
-	return isField
 }

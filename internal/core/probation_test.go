@@ -269,8 +269,8 @@ func TestMoveDuringProbation(t *testing.T) {
 	}
 }
 
-// Whatever makes a node refute during its probation, that ends it, and announces
-// the changes that have waited.
+// Whatever makes a node refute during its probation, that ends it, and
+// announces the changes that have waited.
 func TestEachRefutationEndsAProbation(t *testing.T) {
 	for name, cause := range map[string]func(b *bench){
 		"one peer is left": func(b *bench) {

@@ -246,7 +246,8 @@ func TestRefutationWaitsForTheStreamOfACheck(t *testing.T) {
 	}
 }
 
-// A new epoch does not make an address reachable, so the refutation still waits.
+// A new epoch does not make an address reachable, so the refutation still
+// waits.
 func TestRenewKeepsAnUnreachedNodeWaiting(t *testing.T) {
 	b := newBench(t, noProbes)
 	b.meet("b", "c", "d")

@@ -9,8 +9,8 @@ import (
 	"github.com/swim-go/swim/wire"
 )
 
-// The end of a payload depends on the state of its receiver as users see it, and
-// not on the time of its next attempt.
+// The end of a payload depends on the state of its receiver as users see it,
+// and not on the time of its next attempt.
 func TestLettersEndWithTheirReceiver(t *testing.T) {
 	const s, timeout = time.Second, core.SendTimeout
 	type step func(b *bench, seq uint32)
@@ -62,8 +62,8 @@ func TestLettersEndWithTheirReceiver(t *testing.T) {
 	}
 }
 
-// watchLetter acks the pings of the last input. It returns the time if a payload
-// to b has failed, and otherwise 0.
+// watchLetter acks the pings of the last input. It returns the time if a
+// payload to b has failed, and otherwise 0.
 func (b *bench) watchLetter(name string) (ended time.Duration) {
 	if b.count(core.Undelivered) > 0 {
 		ended = b.now

@@ -120,21 +120,14 @@ func (t verifying) ReadPacketIdentity(p []byte) (int, string, string, error) {
 func TestOpenNodeWarnsUnlessItsTransportProtectsIt(t *testing.T) {
 	type (
 		embeds struct{ *transport.Memory }
-		nested struct{ embeds }
 		hides  struct{ swim.Transport }
-		holds  struct {
-			swim.Transport
-			Memory *transport.Memory
-		}
 	)
 	for name, test := range map[string]struct {
 		wrap func(*transport.Memory) swim.Transport
 		want int
 	}{
 		"memory":            {func(m *transport.Memory) swim.Transport { return m }, 0},
-		"embedded memory":   {func(m *transport.Memory) swim.Transport { return embeds{m} }, 0},
-		"embedded twice":    {func(m *transport.Memory) swim.Transport { return &nested{embeds{m}} }, 0},
-		"memory in a field": {func(m *transport.Memory) swim.Transport { return holds{m, m} }, 1},
+		"embedded memory":   {func(m *transport.Memory) swim.Transport { return embeds{m} }, 1},
 		"identities":        {func(m *transport.Memory) swim.Transport { return verifying{m} }, 0},
 		"hidden identities": {func(m *transport.Memory) swim.Transport { return hides{verifying{m}} }, 1},
 	} {

@@ -33,6 +33,7 @@ func TestOwnerRulesCatch(t *testing.T) {
 		"func (m *Machine) f() { m.refutation.probation.delay++ }":   "changes a field of refutation",
 		"func (m *Machine) f() { _ = &m.table.rows[1] }":             "changes a field of table",
 		"func (m *Machine) f() { m.refutation.probation.extend(0) }": "changes a field of refutation",
+		"func (m *Machine) f() { m.table.self().incarnation++ }":     "changes a field of table",
 		"func (g *gossip) f() { g.seq++ }":                           "changes a field of env",
 		"func (g *gossip) f() { g.table.set(1, nil, 0) }":            "only setState",
 		"func (m *Machine) f() { m.cfg.Mark() }":                     "doubt.go: f changes",
@@ -68,7 +69,7 @@ func checkOwners(t *testing.T, extra string) (problems []string) {
 				}
 			}
 			for _, target := range append(src.targets(n), src.changedReceiver(n)...) {
-				if owner := src.ownerOf(target); owner != "" && owner != receiver {
+				if owner := src.ownerOf(target); owner != "" && owner != receiver && receiver != "row" {
 					report(n, "line %d changes a field of %s; give %[2]s a method", src.fset.Position(n.Pos()).Line, owner)
 				}
 			}
@@ -128,7 +129,10 @@ func (s *sources) ownerOf(e ast.Expr) string {
 		if field := s.Selections[e]; field != nil && s.isShared(field) {
 			return "env"
 		}
-		if name := typeName(s.TypeOf(e.X)); slices.Contains(owners, name) {
+		switch name := typeName(s.TypeOf(e.X)); {
+		case name == "row":
+			return "table"
+		case slices.Contains(owners, name):
 			return name
 		}
 		return s.ownerOf(e.X)

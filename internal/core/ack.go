@@ -62,7 +62,7 @@ func (m *Machine) ackProbe(from Path, msg *wire.Message) bool {
 		m.noteDigest(p.ref, view)
 	} else if m.table.is(p.ref, p.name, p.epoch) { // a relay forwards the digest, too
 		m.noteWitness(p.ref, msg.Sender.Name)
-		if m.solitude.endAt != 0 && m.table.rows[p.ref].private != 0 { // there may be no other way to it
+		if m.solitude.endAt != 0 && m.table.row(p.ref).private != 0 { // there may be no other way to it
 			m.show(p.ref, 0, protocol.Refuted)
 		}
 		m.antiEntropy.noteAgreement(p.ref, view)

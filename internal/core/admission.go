@@ -27,8 +27,11 @@ func (m *Machine) admits(u *wire.Update) bool {
 // refuseSender sends a Refusal if the sender, or a change of its identity, is
 // not admitted. It returns true if the message needs no further response.
 func (m *Machine) refuseSender(from Path, msg *wire.Message) bool {
-	_, known := m.table.find(msg.Sender.Name)
-	asked := msg.Kind == protocol.Sync && !known && m.cfg.Admit != nil
+	asked := false
+	if msg.Kind == protocol.Sync && m.cfg.Admit != nil {
+		_, known := m.table.find(msg.Sender.Name)
+		asked = !known
+	}
 	if m.in.refusal == nil && !asked || msg.Kind == protocol.Refusal {
 		return false
 	}

@@ -39,7 +39,7 @@ func (m *Machine) applyClaim(u *wire.Update, fromList, spread bool) {
 		return
 	}
 	switch {
-	case !m.table.rows[ref].sameIdentity(&claim) && !m.admits(&claim):
+	case !m.table.row(ref).sameIdentity(&claim) && !m.admits(&claim):
 	case protocol.Live(before.State) && m.doubtsDeparture(&claim):
 		m.suspectDeparture(ref, &claim, spread)
 	default:
@@ -107,7 +107,7 @@ func (m *Machine) goneSince(u *wire.Update) time.Duration {
 // does. u may refer to a packet, so setState copies the strings.
 func (m *Machine) setState(ref wire.Ref, u *wire.Update, reason protocol.Reason, spread bool) {
 	var before wire.Member
-	if protocol.ValidState(m.table.rows[ref].state) {
+	if protocol.ValidState(m.table.row(ref).state) {
 		before = m.table.member(ref)
 	}
 	from := m.table.keepName(u.From)
@@ -145,7 +145,7 @@ func (m *Machine) setState(ref wire.Ref, u *wire.Update, reason protocol.Reason,
 // reportChange tells the users of this node that the row of a member has changed. before is
 // what it was. While the users see a state of their own, they do not see that of the row.
 func (m *Machine) reportChange(ref wire.Ref, before wire.Member, reason protocol.Reason, by string) {
-	r, after := m.table.rows[ref], m.table.member(ref)
+	r, after := m.table.row(ref), m.table.member(ref)
 	shown := after
 	if r.private != 0 {
 		before.State = r.private
@@ -162,16 +162,16 @@ func (m *Machine) reportChange(ref wire.Ref, before wire.Member, reason protocol
 		(m.in.sender == after.Name || r.flags.has(declared)) {
 		m.tellVerdict(ref, before.Incarnation)
 	}
-	m.publish(ref, Event{
-		Before: before, After: shown, Reason: explain(&before, &after, reason), By: by, Private: m.table.rows[ref].private != 0,
+	m.publish(ref, &Event{
+		Before: before, After: shown, Reason: explain(&before, &after, reason), By: by, Private: r.private != 0,
 	})
 }
 
 // publish tells the users, and the messages that they have sent, of the change
 // of a member.
-func (m *Machine) publish(ref wire.Ref, e Event) {
+func (m *Machine) publish(ref wire.Ref, e *Event) {
 	e.Kind = Changed
-	m.out.event(e)
+	m.out.event(*e)
 	m.messages.noteChange(ref, &e.Before, &e.After)
 }
 

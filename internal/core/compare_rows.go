@@ -65,7 +65,7 @@ func fingerprintOf(name, whole uint64) uint32 {
 
 // isCompared reports whether comparisons include a row.
 func (a *antiEntropy) isCompared(ref wire.Ref) bool {
-	return protocol.Live(a.table.rows[ref].state) || a.now-a.table.changed[ref] < a.ForgetAfter/2
+	return protocol.Live(a.table.row(ref).state) || a.now-a.table.changed[ref] < a.ForgetAfter/2
 }
 
 // startOf returns the start value of all hashes for the Seq of a Compare.
@@ -74,7 +74,8 @@ func startOf(salt uint32) uint64 { return mix(uint64(salt)) }
 // bucketSums returns the sum of the hashes of the rows in each bucket.
 func (a *antiEntropy) bucketSums(salt uint32, buckets int) (sums [maxBuckets]uint64) {
 	start := startOf(salt)
-	for i, r := range a.table.rows {
+	for i := range a.table.rows {
+		r := a.table.row(wire.Ref(i))
 		if r.identity != nil && a.isCompared(wire.Ref(i)) {
 			name, whole := r.hashes(start)
 			sums[int(name)&(buckets-1)] += whole
@@ -153,7 +154,8 @@ func (a *antiEntropy) countRows(s *selection) (counts [maxBuckets]int32, rows in
 		return counts, rows
 	}
 	start := startOf(s.salt)
-	for i, r := range a.table.rows {
+	for i := range a.table.rows {
+		r := a.table.row(wire.Ref(i))
 		if r.identity == nil || !a.isCompared(wire.Ref(i)) {
 			continue
 		}
@@ -191,7 +193,8 @@ func (a *antiEntropy) selectionPayload(s *selection, rows int) []byte {
 	payload = append(payload, byte(bits.TrailingZeros(uint(s.buckets))))
 	payload = append(payload, s.bitmap...)
 	start := startOf(s.salt)
-	for i, r := range a.table.rows {
+	for i := range a.table.rows {
+		r := a.table.row(wire.Ref(i))
 		if r.identity == nil || !a.isCompared(wire.Ref(i)) {
 			continue
 		}
@@ -240,7 +243,8 @@ func (a *antiEntropy) findFingerprint(value uint32) (i int, found bool) {
 func (a *antiEntropy) matchRows(s *selection) {
 	a.readFingerprints(s.fingerprints)
 	start := startOf(s.salt)
-	for i, r := range a.table.rows {
+	for i := range a.table.rows {
+		r := a.table.row(wire.Ref(i))
 		if r.identity == nil {
 			continue
 		}
@@ -284,7 +288,8 @@ func (a *antiEntropy) listRequested(salt uint32, prints []byte) bool {
 	}
 	a.readFingerprints(prints)
 	start := startOf(salt)
-	for i, r := range a.table.rows {
+	for i := range a.table.rows {
+		r := a.table.row(wire.Ref(i))
 		if r.identity == nil {
 			continue
 		}

@@ -236,7 +236,7 @@ func (d *departure) failNotice(seq uint32, refused bool) {
 	if i < 0 || !d.notices[i].dialed || d.notices[i].done() {
 		return
 	}
-	if ref, ok := d.table.find(d.notices[i].name); ok && d.table.rows[ref].flags.has(streamsBlocked) {
+	if ref, ok := d.table.find(d.notices[i].name); ok && d.table.row(ref).flags.has(streamsBlocked) {
 		refused = false // that host always refuses them
 	}
 	// A process that has closed the stream may be about to exit. The next

@@ -35,7 +35,7 @@ func (t *table) digest(withSelf bool) uint32 {
 		}
 	}
 	if withSelf {
-		sum += t.rows[wire.Self].digest()
+		sum += t.selfDigest
 	}
 	return onWire(sum)
 }

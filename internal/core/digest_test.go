@@ -48,7 +48,7 @@ func TestDigestIsTheSumOverTheTable(t *testing.T) {
 				m.Tick(now)
 			}
 			most = max(most, m.table.live)
-			want := m.table.rows[wire.Self].digest()
+			want := m.table.self().digest()
 			for ref := range m.table.refs() {
 				want += m.table.rows[ref].digest()
 			}

@@ -42,7 +42,7 @@ func (m *Machine) probePeriod() time.Duration { return m.health.Patience(m.Probe
 // pause of either process from counting as a timeout.
 func (m *Machine) directTimeout(ref wire.Ref) time.Duration {
 	timeout := m.ProbeTimeout
-	if r := m.table.rows[ref]; r.roundTrip != 0 {
+	if r := m.table.row(ref); r.roundTrip != 0 {
 		usual := time.Duration(r.roundTrip+4*r.deviation) * time.Microsecond
 		timeout = min(timeout, max(timeout/minTimeoutShare, 2*usual))
 	}
@@ -137,7 +137,7 @@ func (m *Machine) doubtAboutProbe(p *probe) probeDoubt {
 		return justConnected
 	case !p.periodic && !m.heardDuring(p):
 		return unwitnessed
-	case m.table.rows[p.ref].incarnation != p.incarnation:
+	case m.table.row(p.ref).incarnation != p.incarnation:
 		return refuted
 	}
 	return noProbeDoubt
@@ -331,7 +331,7 @@ const (
 // heldUntil returns the time until which a congestion holds a suspicion. The
 // port of a member that is only slow does not refuse connections.
 func (m *Machine) heldUntil(s *suspicion) time.Duration {
-	if len(m.suspicions.heap) < manySuspects || m.table.rows[s.ref].refuses {
+	if len(m.suspicions.heap) < manySuspects || m.table.row(s.ref).refuses {
 		return 0
 	}
 	until, delay := m.health.Congestion()
@@ -375,7 +375,7 @@ func (m *Machine) fewAccusers() bool {
 // has declared the other one failed. If both believed that when they meet
 // again, all members would be failed.
 func (m *Machine) doubtsFailure(ref wire.Ref, u *wire.Update, fromList bool) bool {
-	return u.State == wire.Failed && protocol.Live(m.table.rows[ref].state) && (fromList || m.crossedCut(ref, u))
+	return u.State == wire.Failed && protocol.Live(m.table.row(ref).state) && (fromList || m.crossedCut(ref, u))
 }
 
 // cutPeriods is the number of periods for which the verdicts of a member that
@@ -451,7 +451,7 @@ func (m *Machine) refusedTooLong() bool {
 // refusalCounts reports whether a refused stream is a sign that the process of
 // a member has ended. If its streams are blocked, its host always refuses them.
 func (m *Machine) refusalCounts(ref wire.Ref) bool {
-	return !m.table.rows[ref].flags.has(streamsBlocked)
+	return !m.table.row(ref).flags.has(streamsBlocked)
 }
 
 // pingsAfterRefusal returns the number of further pings for a member whose port

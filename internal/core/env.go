@@ -39,7 +39,10 @@ func newEnv(cfg Config, now time.Duration) env {
 
 // advance begins an input at a time. A clock that runs backwards would extend
 // all deadlines, so the time never decreases.
-func (e *env) advance(now time.Duration) { e.now, e.in = max(now, e.now), input{} }
+func (e *env) advance(now time.Duration) {
+	e.now = max(now, e.now)
+	e.in = input{}
+}
 
 // setFailureTiming changes the only settings that can change.
 func (e *env) setFailureTiming(t FailureTiming) { e.FailureTiming = t }

@@ -31,7 +31,7 @@ func (m *Machine) routeTo(ref wire.Ref) route {
 	switch {
 	case m.blocksPackets(ref):
 		return overStreams
-	case m.table.rows[ref].flags.has(streamsBlocked):
+	case m.table.row(ref).flags.has(streamsBlocked):
 		return overPackets
 	}
 	return anyRoute
@@ -39,7 +39,7 @@ func (m *Machine) routeTo(ref wire.Ref) route {
 
 // blocksPackets reports whether streams reach a member, but no packets.
 func (m *Machine) blocksPackets(ref wire.Ref) bool {
-	return m.cfg.Streams && (m.health.PacketsBlocked() || m.table.rows[ref].flags.has(packetsBlocked))
+	return m.cfg.Streams && (m.health.PacketsBlocked() || m.table.row(ref).flags.has(packetsBlocked))
 }
 
 // notePackets notes that a member responds over streams, or to packets. The packets

@@ -55,7 +55,7 @@ func (ms *messages) send(name string, payload []byte) bool {
 		return false
 	}
 	msg := ms.out.newPacket(ms.table.addr(ref), protocol.User)
-	msg.Target, *protocol.TargetEpoch(msg), msg.Payload = ms.table.name(ref), ms.table.rows[ref].identity.Epoch, payload
+	msg.Target, *protocol.TargetEpoch(msg), msg.Payload = ms.table.name(ref), ms.table.row(ref).identity.Epoch, payload
 	return true
 }
 

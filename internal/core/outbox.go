@@ -65,7 +65,10 @@ func (o *outbox) reset() {
 	}
 	clear(o.packets)
 	clear(o.events)
-	o.packets, o.events, o.payload, o.limit = o.packets[:0], o.events[:0], o.payload[:0], replyLimit{}
+	o.packets = o.packets[:0]
+	o.events = o.events[:0]
+	o.payload = o.payload[:0]
+	o.limit = replyLimit{}
 	if cap(o.events) > keepEvents {
 		o.events = nil
 	}

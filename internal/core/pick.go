@@ -69,7 +69,7 @@ func (m *Machine) pickAmong(sampled, n int, purpose wire.Purpose, except wire.Re
 const ranks = 3
 
 func (m *Machine) rank(ref wire.Ref) int {
-	switch r := m.table.rows[ref]; {
+	switch r := m.table.row(ref); {
 	case r.refuses:
 		return 2
 	case r.state == wire.Suspect:

@@ -162,7 +162,7 @@ func (m *Machine) ping(ref wire.Ref, seq uint32) {
 func (m *Machine) newPing(ref wire.Ref, seq uint32, stream bool) *wire.Message {
 	msg := m.out.newMessage(m.table.addr(ref), protocol.Ping, stream)
 	msg.Seq, msg.Target, *protocol.ViewDigest(msg) = seq, m.table.name(ref), m.digest()
-	if m.table.rows[ref].state == wire.Suspect {
+	if m.table.row(ref).state == wire.Suspect {
 		m.out.addUpdate(msg, m.claim(ref))
 	}
 	return msg

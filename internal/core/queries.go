@@ -41,10 +41,10 @@ func (m *Machine) Members() iter.Seq[wire.Member] {
 // ok is false if the member never responded to a direct ping.
 func (m *Machine) RoundTrip(name string) (smoothed, deviation time.Duration, ok bool) {
 	ref, ok := m.table.find(name)
-	if !ok || m.table.rows[ref].roundTrip == 0 {
+	if !ok || m.table.row(ref).roundTrip == 0 {
 		return 0, 0, false
 	}
-	r := m.table.rows[ref]
+	r := m.table.row(ref)
 	return time.Duration(r.roundTrip) * time.Microsecond, time.Duration(r.deviation) * time.Microsecond, true
 }
 
@@ -73,8 +73,8 @@ func (m *Machine) Peer(name string) (wire.Member, bool) {
 // Share returns an identity that equals id: the one in the table if there is one,
 // so that a second list of the members needs less memory.
 func (m *Machine) Share(id Identity) *Identity {
-	if ref, ok := m.table.find(id.Name); ok && *m.table.rows[ref].identity == id {
-		return m.table.rows[ref].identity
+	if ref, ok := m.table.find(id.Name); ok && *m.table.row(ref).identity == id {
+		return m.table.row(ref).identity
 	}
 	return new(id)
 }
@@ -101,7 +101,7 @@ func (m *Machine) BlocksPackets(name string) bool {
 // over streams.
 func (m *Machine) StreamsBlocked(name string) bool {
 	ref, ok := m.table.find(name)
-	return ok && m.table.rows[ref].flags.has(streamsBlocked)
+	return ok && m.table.row(ref).flags.has(streamsBlocked)
 }
 
 // Agreement returns the number of members that have responded with the current

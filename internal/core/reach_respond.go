@@ -69,5 +69,5 @@ func (m *Machine) mayStreamTo(u *wire.Update) bool {
 		return false
 	}
 	ref, known := m.table.find(u.Name)
-	return known && m.table.rows[ref].sameIdentity(u) || m.admits(u)
+	return known && m.table.row(ref).sameIdentity(u) || m.admits(u)
 }

@@ -97,7 +97,7 @@ func (m *Machine) receiveFromNamesake(from Path, msg *wire.Message) {
 func (m *Machine) findSender(s *wire.Sender) {
 	ref, ok := m.table.findSender(s.Name)
 	m.in.sender = s.Name
-	if m.in.newcomer = !ok || !m.table.peer(ref) || m.table.rows[ref].identity.Epoch != s.Epoch; !m.in.newcomer {
+	if m.in.newcomer = !ok || !m.table.peer(ref) || m.table.row(ref).identity.Epoch != s.Epoch; !m.in.newcomer {
 		m.in.from = ref
 	}
 }
@@ -196,6 +196,6 @@ func (m *Machine) accusationOf(s *wire.Sender) (wire.Ref, bool) {
 	if !ok {
 		return 0, false
 	}
-	r := m.table.rows[ref]
+	r := m.table.row(ref)
 	return ref, r.state != wire.Alive || r.identity.Epoch > s.Epoch
 }

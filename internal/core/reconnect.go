@@ -60,7 +60,7 @@ func (m *Machine) randomFailed() (wire.Ref, bool) {
 	begin := m.rng.IntN(n)
 	for i := range n {
 		ref := wire.Ref((begin + i) % n)
-		if ref != wire.Self && m.table.known(ref) && m.table.rows[ref].state == wire.Failed {
+		if ref != wire.Self && m.table.known(ref) && m.table.row(ref).state == wire.Failed {
 			return ref, true
 		}
 	}

@@ -160,7 +160,7 @@ func (m *Machine) relayTimedOut(ref wire.Ref) bool {
 
 // confirmByRelay confirms an existing suspicion when the relay has timed out.
 func (m *Machine) confirmByRelay(r *relay) {
-	if ref, ok := m.table.find(r.target); ok && m.table.rows[ref].state == wire.Suspect && m.confirms(r, ref) {
+	if ref, ok := m.table.find(r.target); ok && m.table.row(ref).state == wire.Suspect && m.confirms(r, ref) {
 		m.confirm(ref, m.cfg.Name)
 	}
 }

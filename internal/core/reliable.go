@@ -63,7 +63,7 @@ func (ms *messages) sendReliable(name string, payload []byte) (seq uint32, known
 		return 0, true, false
 	}
 	p := reliableSend{
-		seq: ms.nextSeq(), ref: ref, name: ms.table.name(ref), epoch: ms.table.rows[ref].identity.Epoch,
+		seq: ms.nextSeq(), ref: ref, name: ms.table.name(ref), epoch: ms.table.row(ref).identity.Epoch,
 		payload: payload, sentAt: ms.now, endAt: ms.now + SendTimeout,
 	}
 	ms.transmit(&p)
@@ -90,7 +90,7 @@ func (ms *messages) makeReliable() {
 // time it goes in a packet if it fits: the network may block streams.
 func (ms *messages) transmit(p *reliableSend) {
 	inPacket := p.tries%2 == 1
-	if ms.table.rows[p.ref].flags.has(streamsBlocked) {
+	if ms.table.row(p.ref).flags.has(streamsBlocked) {
 		inPacket = !inPacket
 	}
 	msg := ms.out.newStream(ms.table.addr(p.ref), protocol.User)
@@ -164,7 +164,7 @@ func (ms *messages) noteChange(ref wire.Ref, before, after *wire.Member) {
 // noteUnsent follows the failure of a payload's stream.
 func (ms *messages) noteUnsent(seq uint32, cause Cause) {
 	if p := ms.reliable.find(seq); p != nil {
-		p.refused = cause == PortClosed && !ms.table.rows[p.ref].flags.has(streamsBlocked)
+		p.refused = cause == PortClosed && !ms.table.row(p.ref).flags.has(streamsBlocked)
 		ms.reschedule(p)
 	}
 }

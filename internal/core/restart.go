@@ -11,7 +11,7 @@ import (
 // isRestart reports whether only an earlier process of the sender is known.
 func (a *antiEntropy) isRestart(s *wire.Sender) bool {
 	ref, ok := a.table.find(s.Name)
-	return ok && a.table.rows[ref].identity.Epoch < s.Epoch
+	return ok && a.table.row(ref).identity.Epoch < s.Epoch
 }
 
 // welcomeBack compares the member lists with a restarted member at once, unless

@@ -66,7 +66,7 @@ func (m *Machine) show(ref wire.Ref, s wire.State, reason protocol.Reason) {
 	before := m.table.view(ref)
 	m.table.setPrivate(ref, s)
 	if after := m.table.view(ref); after.State != before.State {
-		m.publish(ref, Event{Before: before, After: after, Reason: reason, By: m.cfg.Name, Private: true})
+		m.publish(ref, &Event{Before: before, After: after, Reason: reason, By: m.cfg.Name, Private: true})
 	}
 }
 
@@ -95,9 +95,9 @@ func (m *Machine) leaveSolitude(silence time.Duration) {
 		m.solitude.alone, m.solitude.endAt = false, m.now+returnPeriods*m.ProbeInterval
 		m.admitVerdict()
 		m.solitude.outdated, m.solitude.refused = silence > m.ForgetAfter, false
-		known := m.table.rows[m.health.LastSender()].private != 0 // a new process says nothing about the others
+		known := m.table.row(m.health.LastSender()).private != 0 // a new process says nothing about the others
 		for ref := range m.table.refs() {
-			switch r := m.table.rows[ref]; {
+			switch r := m.table.row(ref); {
 			case r.private == 0:
 			case r.refuses || !known:
 				m.solitude.refused, m.solitude.endAt = true, m.now
@@ -106,7 +106,7 @@ func (m *Machine) leaveSolitude(silence time.Duration) {
 			}
 		}
 	}
-	if m.solitude.endAt != 0 && m.table.rows[m.health.LastSender()].private != 0 {
+	if m.solitude.endAt != 0 && m.table.row(m.health.LastSender()).private != 0 {
 		m.show(m.health.LastSender(), 0, protocol.Refuted)
 	}
 }
@@ -116,7 +116,7 @@ func (m *Machine) leaveSolitude(silence time.Duration) {
 // this node that the others missed.
 func (m *Machine) admitVerdict() {
 	if ref := m.in.from; ref != wire.Self && m.table.peers() == 1 {
-		m.tellVerdict(ref, m.table.rows[ref].incarnation)
+		m.tellVerdict(ref, m.table.row(ref).incarnation)
 	}
 }
 
@@ -137,7 +137,7 @@ func (m *Machine) endSolitude() {
 	}
 	m.solitude.endAt = 0
 	for ref := range m.table.refs() {
-		if m.table.rows[ref].private != 0 {
+		if m.table.row(ref).private != 0 {
 			m.show(ref, 0, protocol.Refuted)
 		}
 	}
@@ -147,7 +147,7 @@ func (m *Machine) endSolitude() {
 // and reports whether there are any.
 func (m *Machine) probePrivate() (remain bool) {
 	for ref := range m.table.refs() {
-		if m.table.rows[ref].private != 0 && m.table.peer(ref) {
+		if m.table.row(ref).private != 0 && m.table.peer(ref) {
 			m.probeNow(ref)
 			remain = true
 		}

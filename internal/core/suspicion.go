@@ -67,7 +67,7 @@ func (m *Machine) raiseSuspicion(ref wire.Ref) {
 		m.keepVerdict(ref)
 		return
 	}
-	if m.table.rows[ref].state == wire.Suspect {
+	if m.table.row(ref).state == wire.Suspect {
 		m.confirm(ref, m.cfg.Name)
 		return
 	}

@@ -29,6 +29,7 @@ type table struct {
 	// privatelyFailed is the number of live members that are unsettled.
 	privatelyFailed int
 	sum             uint64 // of the digests of the rows, except the local one
+	selfDigest      uint64 // of that one; each ping and ack needs it
 	version         uint64 // grows with each call of set
 }
 
@@ -38,11 +39,15 @@ func newTable(self Identity, secret uint64, intern func(Identity) *Identity) tab
 	t := table{names: index{secret: secret}, intern: intern, live: 1}
 	t.add(t.keepIdentity(self))
 	t.rows[wire.Self].state = wire.Alive
+	t.selfDigest = t.self().digest()
 	return t
 }
 
-// self returns a copy of the row of the local member.
-func (t *table) self() row { return t.rows[wire.Self] }
+// row returns a row for reading. A copy would take longer than most uses.
+func (t *table) row(ref wire.Ref) *row { return &t.rows[ref] }
+
+// self returns the row of the local member.
+func (t *table) self() *row { return t.row(wire.Self) }
 
 // epoch returns the epoch of the local member.
 func (t *table) epoch() uint64 { return t.self().identity.Epoch }
@@ -224,11 +229,13 @@ func (t *table) set(ref wire.Ref, u *wire.Update, at time.Duration) {
 // setSelf sets the identity and the incarnation of the local member.
 func (t *table) setSelf(identity *Identity, incarnation uint32) {
 	t.rows[wire.Self].identity, t.rows[wire.Self].incarnation = identity, incarnation
+	t.selfDigest = t.self().digest()
 }
 
 // leave sets the state of the local member to Left.
 func (t *table) leave(now time.Duration) {
 	t.rows[wire.Self].state = wire.Left
+	t.selfDigest = t.self().digest()
 	t.noteChange(wire.Self, now)
 	t.count(wire.Alive, -1)
 	t.count(wire.Left, +1)

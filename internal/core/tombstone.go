@@ -14,7 +14,7 @@ func (m *Machine) sweep() {
 		return
 	}
 	for ref := range m.table.refs() {
-		if !protocol.Live(m.table.rows[ref].state) && m.now-m.table.changed[ref] >= m.ForgetAfter {
+		if !protocol.Live(m.table.row(ref).state) && m.now-m.table.changed[ref] >= m.ForgetAfter {
 			m.forget(ref)
 		}
 	}
@@ -30,7 +30,7 @@ func (m *Machine) forget(ref wire.Ref) {
 	m.table.remove(ref)
 	delete(m.witnesses, ref)
 	m.cfg.Disseminator.Forget(before.Name)
-	m.publish(ref, Event{Before: before, Reason: protocol.Forgotten})
+	m.publish(ref, &Event{Before: before, Reason: protocol.Forgotten})
 }
 
 // scheduleSweep schedules the next sweep if there is none.

@@ -64,7 +64,7 @@ func (m *Machine) noteUnsent(p *probe, cause Cause) {
 // and pings it again.
 func (m *Machine) noteRefusal(p *probe) {
 	refuses := m.refusalCounts(p.ref)
-	if refuses && !m.table.rows[p.ref].refuses {
+	if refuses && !m.table.row(p.ref).refuses {
 		m.outage.noteRefusal()
 	}
 	m.table.setRefuses(p.ref, refuses)

@@ -26,7 +26,7 @@ func (a *antiEntropy) startStateExchange() {
 // known, live processes get a response.
 func (a *antiEntropy) receiveUserState(from Path, msg *wire.Message) {
 	ref, ok := a.table.findPeer(msg.Sender.Name)
-	if !ok || a.table.rows[ref].identity.Epoch != msg.Sender.Epoch || len(msg.Payload) > a.cfg.MaxStateBytes {
+	if !ok || a.table.row(ref).identity.Epoch != msg.Sender.Epoch || len(msg.Payload) > a.cfg.MaxStateBytes {
 		a.stats.MessagesRefused++
 		return
 	}

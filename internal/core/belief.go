@@ -162,17 +162,10 @@ func (m *Machine) reportChange(ref wire.Ref, before wire.Member, reason protocol
 		(m.in.sender == after.Name || r.flags.has(declared)) {
 		m.tellVerdict(ref, before.Incarnation)
 	}
-	m.publish(ref, &Event{
-		Before: before, After: shown, Reason: explain(&before, &after, reason), By: by, Private: r.private != 0,
+	m.out.event(Event{
+		Kind: Changed, Before: before, After: shown, Reason: explain(&before, &after, reason), By: by, Private: r.private != 0,
 	})
-}
-
-// publish tells the users, and the messages that they have sent, of the change
-// of a member.
-func (m *Machine) publish(ref wire.Ref, e *Event) {
-	e.Kind = Changed
-	m.out.event(*e)
-	m.messages.noteChange(ref, &e.Before, &e.After)
+	m.messages.noteChange(ref, &before, &shown)
 }
 
 // tellVerdict tells a member that it was declared failed in an incarnation. If it

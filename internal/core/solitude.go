@@ -66,7 +66,8 @@ func (m *Machine) show(ref wire.Ref, s wire.State, reason protocol.Reason) {
 	before := m.table.view(ref)
 	m.table.setPrivate(ref, s)
 	if after := m.table.view(ref); after.State != before.State {
-		m.publish(ref, &Event{Before: before, After: after, Reason: reason, By: m.cfg.Name, Private: true})
+		m.out.event(Event{Kind: Changed, Before: before, After: after, Reason: reason, By: m.cfg.Name, Private: true})
+		m.messages.noteChange(ref, &before, &after)
 	}
 }
 

@@ -30,7 +30,8 @@ func (m *Machine) forget(ref wire.Ref) {
 	m.table.remove(ref)
 	delete(m.witnesses, ref)
 	m.cfg.Disseminator.Forget(before.Name)
-	m.publish(ref, &Event{Before: before, Reason: protocol.Forgotten})
+	m.out.event(Event{Kind: Changed, Before: before, Reason: protocol.Forgotten})
+	m.messages.noteChange(ref, &before, &wire.Member{})
 }
 
 // scheduleSweep schedules the next sweep if there is none.

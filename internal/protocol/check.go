@@ -82,6 +82,9 @@ func CheckName(name string) error {
 		return fmt.Errorf("%w: name of %d bytes, want 1 to %d", ErrInvalid, len(name), MaxNameBytes)
 	}
 	for i, r := range name {
+		if ' ' <= r && r <= '~' { // nearly all, and each packet has several names
+			continue
+		}
 		if r == utf8.RuneError {
 			if _, size := utf8.DecodeRuneInString(name[i:]); size <= 1 {
 				return fmt.Errorf("%w: name %q is not UTF-8", ErrInvalid, name)

@@ -60,6 +60,9 @@ func (t *table) find(name string) (wire.Ref, bool) {
 	if name == t.rows[wire.Self].identity.Name {
 		return wire.Self, true
 	}
+	if name == "" { // most updates have no accuser
+		return 0, false
+	}
 	return t.names.find(name, t.rows)
 }
 

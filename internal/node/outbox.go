@@ -90,7 +90,7 @@ func (p *port) send(packet *core.Packet, i int, unknown bool) error {
 	case unknown && len(o.waiting) >= outboxForUnknown:
 		return p.drop(out, &p.counters.ResponsesFull)
 	}
-	return p.sendLater(out)
+	return p.sendLater(out, now)
 }
 
 func (p *port) sendNow(out *outbound, began time.Duration) error {
@@ -103,14 +103,14 @@ func (p *port) sendNow(out *outbound, began time.Duration) error {
 	return err
 }
 
-func (p *port) sendLater(out *outbound) error {
+func (p *port) sendLater(out *outbound, now time.Duration) error {
 	o := &p.outbox
 	if o.waiting == nil {
 		waiting := make(chan *outbound, outboxPackets)
 		o.waiting = waiting
 		p.run(func() { p.writePackets(waiting) })
 	}
-	o.used = p.clock.elapsed()
+	o.used = now
 	select {
 	case o.waiting <- out:
 		return nil

@@ -24,8 +24,8 @@ var ofTheLoop = []reflect.Type{
 }
 
 // The goroutines of the port do not have the turn, so its fields must not lead
-// to the state of the loop, however indirectly. TestPortKeepsItsBorder in the
-// root package checks its code.
+// to the state of the loop, however indirectly. TestPortKeepsItsBorder in
+// internal/owners checks its code.
 func TestPortCannotReachTheLoop(t *testing.T) {
 	if path := pathToLoop(reflect.TypeFor[port](), map[reflect.Type]bool{}); path != "" {
 		t.Errorf("port%s", path)

@@ -1,4 +1,4 @@
-package swim_test
+package owners_test
 
 import (
 	"fmt"

@@ -1,4 +1,6 @@
-package swim_test
+// Package owners_test checks the borders that the compiler does not see: those
+// between the parts of internal/core, and that of the port in internal/node.
+package owners_test
 
 import (
 	"go/ast"
@@ -9,10 +11,13 @@ import (
 	"io"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"strings"
 	"sync"
 	"testing"
 )
+
+const module = "github.com/swim-go/swim"
 
 // sources holds a package of this module with its types.
 type sources struct {
@@ -41,7 +46,7 @@ func load(t *testing.T, dir, file, extra string) *sources {
 
 // exportFiles returns lines with a package and the file that has its types.
 var exportFiles = sync.OnceValues(func() ([]byte, error) {
-	return exec.Command("go", "list", "-export", "-deps", "-f", "{{.ImportPath}} {{.Export}}", "./internal/node").Output()
+	return exec.Command("go", "list", "-export", "-deps", "-f", "{{.ImportPath}} {{.Export}}", module+"/internal/node").Output()
 })
 
 // compiled imports packages without parsing them.
@@ -69,8 +74,11 @@ func (s *sources) Import(path string) (*types.Package, error) {
 		return pkg, nil
 	}
 	var files []*ast.File
-	for _, name := range goFiles(s.t, dir) {
-		files = append(files, s.parse(name, nil))
+	names, _ := filepath.Glob(filepath.Join("..", "..", dir, "*.go"))
+	for _, name := range names {
+		if !strings.HasSuffix(name, "_test.go") {
+			files = append(files, s.parse(name, nil))
+		}
 	}
 	if dir == s.dir {
 		files = append(files, s.extra)

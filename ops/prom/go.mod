@@ -4,7 +4,7 @@ go 1.26.0
 
 require (
 	github.com/prometheus/client_golang v1.25.0
-	github.com/swim-go/swim v0.0.0-20261226031747-8abf206355bf
+	github.com/swim-go/swim v0.0.0-20261226040333-137ac93fe137
 )
 
 require (

@@ -24,12 +24,17 @@ func appendUpdate(b []byte, u *wire.Update) []byte {
 	if fields > 8 {
 		b = appendBin(b, u.Token)
 	}
+	if fields > 9 {
+		b = appendUint(b, uint64(u.Cause))
+	}
 	return b
 }
 
 // updateFieldsOf returns the number of fields up to the last one that is not zero.
 func updateFieldsOf(u *wire.Update) int {
 	switch {
+	case u.Cause != 0:
+		return 10
 	case u.Token != "":
 		return 9
 	case u.Age != 0:

@@ -113,7 +113,7 @@ func (r *reader) update(u *wire.Update) {
 	u.Epoch = r.uint(math.MaxUint64)
 	u.Incarnation = uint32(r.uint(math.MaxUint32))
 	u.State = wire.State(r.uint(math.MaxUint8))
-	u.From, u.Age, u.Token = "", 0, ""
+	u.From, u.Age, u.Token, u.Cause = "", 0, "", 0
 	if n > 6 {
 		u.From = r.str()
 	}
@@ -122,6 +122,9 @@ func (r *reader) update(u *wire.Update) {
 	}
 	if n > 8 {
 		u.Token = r.str()
+	}
+	if n > 9 {
+		u.Cause = wire.Cause(r.uint(math.MaxUint8))
 	}
 	if n > updateFields {
 		r.skip(n - updateFields)

@@ -12,7 +12,7 @@
 //
 //	update  = [name str, addr str, meta bin,
 //	           epoch uint64, incarnation uint32, state uint8,
-//	           from str, age uint32, token bin]
+//	           from str, age uint32, token bin, cause uint8]
 //
 //	broadcast = [origin str, epoch uint64, seq uint64, channel str, key bin,
 //	             size uint32, payload bin]

@@ -51,7 +51,7 @@ const (
 const (
 	messageFields      = 11
 	minMessageFields   = 5
-	updateFields       = 9
+	updateFields       = 10
 	minUpdateFields    = 6
 	broadcastFields    = 7
 	minBroadcastFields = 7

@@ -27,6 +27,9 @@ func sizeUpdate(u *wire.Update) int {
 	if fields > 8 {
 		n += sizeBin(len(u.Token))
 	}
+	if fields > 9 {
+		n += sizeUint(uint64(u.Cause))
+	}
 	return n
 }
 

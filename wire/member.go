@@ -55,7 +55,23 @@ type Update struct {
 	From string
 	// Age is the number of seconds since a Failed or Left member has gone.
 	Age uint32
+	// Cause is what the accusers of a Suspect or Failed member have found, or
+	// 0 if the sender does not say.
+	Cause Cause
 }
+
+// Cause tells why a member does not respond.
+type Cause uint8
+
+// The causes. If accusers find different ones, the greater wins.
+const (
+	// Silent: its host does not respond either, or nothing more is known.
+	Silent Cause = iota + 1
+	// Paused: its host accepts streams for it, so the process exists.
+	Paused
+	// Ended: its host has closed the connections of the process.
+	Ended
+)
 
 // Supersedes reports whether the claim a replaces the claim b about the same
 // member. The order is total, so all nodes reach the same result: the higher

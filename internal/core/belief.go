@@ -25,6 +25,9 @@ func (m *Machine) applyClaim(u *wire.Update, fromList, spread bool) {
 		return
 	}
 	claim := *u
+	if claim.Cause > wire.Ended { // of a later version
+		claim.Cause = 0
+	}
 	if m.doubtsFailure(ref, u, fromList) {
 		// It has no accuser, because no member has probed the suspect just now.
 		claim.State, claim.From = wire.Suspect, ""
@@ -32,7 +35,7 @@ func (m *Machine) applyClaim(u *wire.Update, fromList, spread bool) {
 	before := m.table.member(ref)
 	if !wire.Supersedes(&claim.Member, &before) {
 		if claim.State == wire.Suspect && sameClaim(&claim.Member, &before) {
-			m.confirm(ref, claim.From)
+			m.confirm(ref, claim.From, claim.Cause)
 		} else {
 			m.stats.ClaimsStale++
 		}
@@ -43,17 +46,20 @@ func (m *Machine) applyClaim(u *wire.Update, fromList, spread bool) {
 	case protocol.Live(before.State) && m.doubtsDeparture(&claim):
 		m.suspectDeparture(ref, &claim, spread)
 	default:
-		m.setState(ref, &claim, heardReason(claim.State), spread)
+		m.setState(ref, &claim, heardReason(&claim), spread)
 	}
 }
 
 // heardReason returns the reason for a state that another node reports. Alive
 // and Left come from the member itself, the others from an accuser.
-func heardReason(s wire.State) protocol.Reason {
-	if s == wire.Alive || s == wire.Left {
-		return protocol.Announced
+func heardReason(u *wire.Update) protocol.Reason {
+	switch u.State {
+	case wire.Suspect:
+		return protocol.Accused
+	case wire.Failed:
+		return failureReason(u.Cause)
 	}
-	return protocol.Accused
+	return protocol.Announced
 }
 
 // addMember applies an update about an unknown member. Failed members are added
@@ -81,7 +87,7 @@ func (m *Machine) addMember(u *wire.Update, spread bool) {
 		}
 		m.forget(oldest)
 	}
-	m.setState(m.table.add(m.table.keepIdentity(identityOf(u))), u, heardReason(u.State), spread)
+	m.setState(m.table.add(m.table.keepIdentity(identityOf(u))), u, heardReason(u), spread)
 }
 
 // sameClaim reports whether a and b have the same epoch, incarnation and state.
@@ -129,13 +135,13 @@ func (m *Machine) setState(ref wire.Ref, u *wire.Update, reason protocol.Reason,
 	m.updateSelector(ref, &before, &after)
 	m.neighbour.noteChange(&m.table, ref)
 	if after.State == wire.Suspect {
-		m.startSuspicion(ref, by)
+		m.startSuspicion(ref, by, u.Cause)
 	} else {
 		m.suspicions.remove(ref)
 	}
 	m.reportChange(ref, before, reason, by)
 	if spread {
-		m.gossip.disseminate(wire.Update{Member: after, From: from, Age: u.Age})
+		m.gossip.disseminate(wire.Update{Member: after, From: from, Age: u.Age, Cause: u.Cause})
 		if after.State == wire.Left || after.State == wire.Failed && before.State != wire.Suspect {
 			m.gossip.hurry()
 		}
@@ -207,7 +213,7 @@ func (m *Machine) claim(ref wire.Ref) wire.Update {
 	u := m.table.claim(ref, m.now)
 	if u.State == wire.Suspect {
 		if s := m.suspicions.of(ref); s != nil {
-			u.From = s.accusers[0]
+			u.From, u.Cause = s.accusers[0], s.cause
 		}
 	}
 	return u

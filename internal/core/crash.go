@@ -16,7 +16,7 @@ func (m *Machine) Ended(now time.Duration, name string, epoch uint64) {
 	if !ok || m.doubtsEnd() {
 		return
 	}
-	u := wire.Update{Member: m.table.member(ref), From: m.cfg.Name}
+	u := wire.Update{Member: m.table.member(ref), From: m.cfg.Name, Cause: wire.Ended}
 	u.State = wire.Failed
 	m.setState(ref, &u, protocol.ProcessEnded, true)
 }
@@ -49,7 +49,7 @@ func (m *Machine) Probe(now time.Duration, name string, epoch uint64) {
 func (m *Machine) Accuse(now time.Duration, name string, epoch uint64) {
 	m.begin(now)
 	if ref, ok := m.findWatched(name, epoch); ok {
-		m.raiseSuspicion(ref)
+		m.raiseSuspicion(ref, wire.Ended)
 	}
 }
 

@@ -236,9 +236,13 @@ func (m *Machine) hearsayGrace(accuser string) (fixed, spread time.Duration) {
 }
 
 // endOf returns the time at which a suspicion is over. A confirmation makes it
-// earlier, but leaves time for the response to a last call.
+// earlier, but leaves time for the response to a last call, and for the end of
+// a pause.
 func (m *Machine) endOf(s *suspicion) time.Duration {
 	end := s.began + s.timeout() + s.grace
+	if s.cause == wire.Paused {
+		end = max(end, s.began+m.PauseGrace+s.grace)
+	}
 	if s.calledAt != 0 {
 		end = max(end, s.calledAt+m.ProbeTimeout)
 	}
@@ -265,6 +269,9 @@ const (
 	// notCalled: the suspect has had no last call. That is due ProbeTimeout
 	// before the end, so it delays the verdict only if it is late.
 	notCalled
+	// paused: the host of the suspect has accepted the last call, and no accuser
+	// had found that before. The suspicion then lasts PauseGrace.
+	paused
 	// heardNothing: no message has arrived since the last call. A node that is
 	// cut off suspects all members, and would declare all of them failed. It
 	// lasts until a message arrives, or the node gives up all members; see 7.
@@ -299,6 +306,8 @@ func (m *Machine) doubtAboutVerdict(s *suspicion) verdictDoubt {
 		return congested
 	case s.calledAt == 0:
 		return notCalled
+	case s.accepted && s.cause < wire.Paused && m.PauseGrace > 0:
+		return paused
 	case !m.health.HeardSince(s.calledAt):
 		return heardNothing
 	case s.missedCalls < maxMissedCalls && (m.health.PausedSince(s.calledAt) || s.crowded || m.isConnecting(s.ref)):

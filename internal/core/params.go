@@ -46,6 +46,9 @@ type Timing struct {
 	// DisableCrashDetection turns package watch off. The Machine does not use
 	// it.
 	DisableCrashDetection bool
+	// PauseGrace is the minimum duration of a suspicion if the host of the
+	// suspect accepts streams. 0 turns that off.
+	PauseGrace time.Duration
 }
 
 // Params are all numbers of the protocol: Timing, and those that only
@@ -117,6 +120,7 @@ func LAN() Params {
 			SyncInterval:      30 * time.Second,
 			SeedInterval:      30 * time.Second,
 			ForgetAfter:       time.Hour,
+			PauseGrace:        5 * time.Second,
 		},
 		FailureTiming: FailureTiming{SuspicionMaxMult: 3, Confirmations: 1},
 		HealthMax:     8,

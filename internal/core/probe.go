@@ -32,6 +32,7 @@ type probe struct {
 	unsent      int    // number of packets that the node could not send
 	unrouted    int    // number of them that the network refused to take
 	crowded     bool   // there was no place for its stream
+	accepted    bool   // the host of the target has accepted its stream
 	repeated    bool   // the ping was sent several times; see noteRefusal
 
 	extensions    int  // number of extensions because of a connection
@@ -246,7 +247,7 @@ func (m *Machine) failProbe(p *probe) {
 		m.noteFailure(p)
 	case noProbeDoubt:
 		m.noteFailure(p)
-		m.raiseSuspicion(p.ref)
+		m.raiseSuspicion(p.ref, m.causeOf(p))
 	}
 }
 

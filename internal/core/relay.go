@@ -161,6 +161,6 @@ func (m *Machine) relayTimedOut(ref wire.Ref) bool {
 // confirmByRelay confirms an existing suspicion when the relay has timed out.
 func (m *Machine) confirmByRelay(r *relay) {
 	if ref, ok := m.table.find(r.target); ok && m.table.row(ref).state == wire.Suspect && m.confirms(r, ref) {
-		m.confirm(ref, m.cfg.Name)
+		m.confirm(ref, m.cfg.Name, 0)
 	}
 }

@@ -37,6 +37,18 @@ const (
 	recovered
 )
 
+// causeShift is the place of the wire.Cause of a failed member in its flags.
+const causeShift = 6
+
+// cause returns why a member has failed, or 0.
+func (r *row) cause() wire.Cause { return wire.Cause(r.flags >> causeShift) }
+
+func (r *row) setCause(u *wire.Update) {
+	if r.flags &= 1<<causeShift - 1; u.State == wire.Failed && u.Cause <= wire.Ended {
+		r.flags |= flags(u.Cause) << causeShift
+	}
+}
+
 func (f flags) has(flag flags) bool { return f&flag != 0 }
 
 func (f *flags) set(flag flags, on bool) {

@@ -24,6 +24,7 @@ type suspicion struct {
 	deadline time.Duration // of the next attempt at a verdict
 	due      time.Duration // the next step: the last call or the deadline
 	accusers []string
+	cause    wire.Cause
 	departed bool // another member said that it has left
 	admitted bool // the suspect confirms it; see admitSuspicion
 
@@ -31,6 +32,7 @@ type suspicion struct {
 	relayAsked  bool          // the last call used a relay
 	callSeq     uint32        // the number of the last call over a stream, or 0
 	crowded     bool          // there was no place for that stream
+	accepted    bool          // the host of the suspect has accepted it
 	missedCalls int           // number of doubts callMissed
 	unproven    int           // number of doubts oneAccuser
 
@@ -59,7 +61,7 @@ func (s *suspicion) named() int {
 }
 
 // raiseSuspicion suspects a member, or confirms an existing suspicion.
-func (m *Machine) raiseSuspicion(ref wire.Ref) {
+func (m *Machine) raiseSuspicion(ref wire.Ref, cause wire.Cause) {
 	if !m.mayAccuse() {
 		return
 	}
@@ -68,29 +70,29 @@ func (m *Machine) raiseSuspicion(ref wire.Ref) {
 		return
 	}
 	if m.table.row(ref).state == wire.Suspect {
-		m.confirm(ref, m.cfg.Name)
+		m.confirm(ref, m.cfg.Name, cause)
 		return
 	}
 	m.stats.SuspicionsRaised++
-	u := wire.Update{Member: m.table.member(ref), From: m.cfg.Name}
+	u := wire.Update{Member: m.table.member(ref), From: m.cfg.Name, Cause: cause}
 	u.State = wire.Suspect
 	m.setState(ref, &u, protocol.ProbeFailed, true)
 	m.notifySuspect(ref)
 }
 
 // startSuspicion starts the timer of a member that has become suspect.
-func (m *Machine) startSuspicion(ref wire.Ref, accuser string) {
+func (m *Machine) startSuspicion(ref wire.Ref, accuser string, cause wire.Cause) {
 	if !m.mayJudge() {
 		return
 	}
 	s := m.suspicions.add(ref)
-	s.began, s.suspicionLimits = m.now, m.suspicionLimits()
+	s.began, s.suspicionLimits, s.cause = m.now, m.suspicionLimits(), cause
 	s.accusers, s.admitted = append(s.accusers, accuser), accuser == m.table.name(ref)
 	fixed, spread := m.hearsayGrace(accuser)
 	s.grace = fixed + m.jitter(spread)
 	m.schedule(s, m.endOf(s))
 	if accuser != m.cfg.Name && m.relayTimedOut(ref) {
-		m.confirm(ref, m.cfg.Name)
+		m.confirm(ref, m.cfg.Name, cause)
 	}
 }
 
@@ -149,24 +151,26 @@ func (m *Machine) schedule(s *suspicion, deadline time.Duration) {
 }
 
 // confirm adds an accuser with the same epoch and incarnation of the suspect.
-// The first K are gossiped with the accuser's name (Lifeguard IV-B).
-func (m *Machine) confirm(ref wire.Ref, accuser string) {
+// The first K are gossiped with the accuser's name (Lifeguard IV-B), and so is
+// one that has found another cause.
+func (m *Machine) confirm(ref wire.Ref, accuser string, cause wire.Cause) {
 	s := m.suspicions.of(ref)
 	if s != nil && accuser == m.table.name(ref) {
 		s.admitted = true
 		return
 	}
-	if s == nil || !s.wants(accuser) {
+	if s == nil || !m.raiseCause(s, cause) && !s.wants(accuser) {
 		m.stats.ClaimsStale++
 		return
 	}
-	accuser = m.table.keepName(accuser)
-	if accuser == m.cfg.Name {
-		s.grace = 0
+	if accuser = m.table.keepName(accuser); s.wants(accuser) {
+		if accuser == m.cfg.Name {
+			s.grace = 0
+		}
+		s.accusers = append(s.accusers, accuser)
+		m.schedule(s, m.endOf(s))
 	}
-	s.accusers = append(s.accusers, accuser)
-	m.schedule(s, m.endOf(s))
-	m.gossip.disseminate(wire.Update{Member: m.table.member(ref), From: accuser})
+	m.gossip.disseminate(wire.Update{Member: m.table.member(ref), From: accuser, Cause: s.cause})
 }
 
 // expireSuspicions takes the next step of the suspicions that are due.
@@ -191,6 +195,9 @@ func (m *Machine) postpone(s *suspicion, doubt verdictDoubt) {
 		s.calledAt = 0
 		m.schedule(s, m.heldUntil(s)+m.ProbeTimeout+m.jitter(m.refutationTime()))
 		return
+	case paused:
+		m.confirm(s.ref, m.cfg.Name, wire.Paused)
+		return
 	case heardNothing:
 		if s.relayAsked { // without a request, there was no response to miss
 			m.health.NoteDeaf()
@@ -209,7 +216,7 @@ func (m *Machine) postpone(s *suspicion, doubt verdictDoubt) {
 // if many members failed, all of them may have gone to those.
 func (m *Machine) seekAccuser(s *suspicion) {
 	if slices.Contains(s.accusers, m.cfg.Name) {
-		m.gossip.disseminate(wire.Update{Member: m.table.member(s.ref), From: m.cfg.Name})
+		m.gossip.disseminate(wire.Update{Member: m.table.member(s.ref), From: m.cfg.Name, Cause: s.cause})
 		return
 	}
 	if m.probesForProof(s) {
@@ -224,15 +231,15 @@ func (m *Machine) seekAccuser(s *suspicion) {
 // time on, because usually the failure arrives by gossip before.
 func (m *Machine) lastCall(s *suspicion) {
 	s.relayAsked = s.calledAt != 0 || s.grace == 0
-	s.calledAt, s.callSeq, s.crowded = m.now, 0, false
+	s.calledAt, s.callSeq, s.crowded, s.accepted = m.now, 0, false, false
 	m.schedule(s, max(s.deadline, m.now+m.lastCallTimeout(s)))
 	m.notifySuspect(s.ref)
-	if !s.relayAsked {
-		return
-	}
-	if m.triesStreams() {
+	if s.relayAsked && m.triesStreams() || m.seeksCause(s) {
 		s.callSeq = m.nextSeq()
 		m.pingStream(s.ref, s.callSeq)
+	}
+	if !s.relayAsked {
+		return
 	}
 	for _, ref := range m.pickRelays(1, s.ref) {
 		if m.blocksPackets(ref) {
@@ -255,12 +262,12 @@ func (m *Machine) notifySuspect(ref wire.Ref) {
 
 func (m *Machine) markFailed(s *suspicion) {
 	m.stats.SuspicionsExpired++
-	u := wire.Update{Member: m.table.member(s.ref), From: m.cfg.Name}
+	u := wire.Update{Member: m.table.member(s.ref), From: m.cfg.Name, Cause: max(s.cause, wire.Silent)}
 	u.State = wire.Failed
 	if s.departed {
-		u.State, u.From = wire.Left, ""
+		u.State, u.From, u.Cause = wire.Left, "", 0
 		m.setState(s.ref, &u, protocol.Announced, true)
 		return
 	}
-	m.setState(s.ref, &u, protocol.Expired, true)
+	m.setState(s.ref, &u, failureReason(u.Cause), true)
 }

@@ -108,7 +108,7 @@ func (t *table) member(ref wire.Ref) wire.Member {
 func (t *table) claim(ref wire.Ref, now time.Duration) wire.Update {
 	u := wire.Update{Member: t.member(ref)}
 	if u.State == wire.Failed || u.State == wire.Left {
-		u.Age = age(now - t.changed[ref])
+		u.Age, u.Cause = age(now-t.changed[ref]), t.rows[ref].cause()
 	}
 	return u
 }
@@ -221,6 +221,7 @@ func (t *table) set(ref wire.Ref, u *wire.Update, at time.Duration) {
 	if u.State == wire.Failed {
 		r.flags.set(declared, u.From == t.name(wire.Self))
 	}
+	r.setCause(u)
 	t.count(r.state, -1)
 	t.count(u.State, +1)
 	r.incarnation, r.state = u.Incarnation, u.State

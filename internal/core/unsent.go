@@ -30,6 +30,9 @@ func (m *Machine) Unsent(now time.Duration, seq uint32, cause Cause) {
 	m.begin(now)
 	m.departure.failNotice(seq, cause == PortClosed)
 	m.messages.noteUnsent(seq, cause)
+	if cause != Crowded { // then this node has ended the stream itself
+		m.setAccepted(seq, false)
+	}
 	if p := m.probes.find(seq); p != nil {
 		m.noteUnsent(p, cause)
 	}

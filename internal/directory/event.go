@@ -114,6 +114,8 @@ func explain(r protocol.Reason) string {
 		return "its port refuses connections"
 	case protocol.ProcessEnded:
 		return "its process has ended"
+	case protocol.Paused:
+		return "its process is paused or hangs"
 	case protocol.Refuted:
 		return "refuted the suspicion"
 	case protocol.Restarted:

@@ -40,6 +40,7 @@ func (c Config) asGuest(pace guest.Pace) Config {
 	c.rules = rules{noBroadcasts: true, noReceipts: true, plainJoins: true, namelessResponses: true}
 	// A member that does not refute at once is forgotten there.
 	m.ReturnDelay = 0
+	m.PauseGrace = 0 // the other protocol cannot pass on that a process is paused
 	// The others forget a member after this time too, and a restarted process
 	// begins again with the lowest incarnation.
 	m.ForgetAfter = pace.ForgetAfter

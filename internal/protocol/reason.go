@@ -27,6 +27,9 @@ const (
 	ProcessEnded
 	// Forgotten: the member had been gone for so long that it was removed.
 	Forgotten
+	// Paused: the member's host accepts streams, but its process has not
+	// responded for longer than the grace for pauses.
+	Paused
 )
 
 func (r Reason) String() string {
@@ -49,6 +52,8 @@ func (r Reason) String() string {
 		return "process ended"
 	case Forgotten:
 		return "forgotten"
+	case Paused:
+		return "paused"
 	}
 	return "Reason(" + strconv.Itoa(int(r)) + ")"
 }

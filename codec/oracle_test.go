@@ -42,6 +42,7 @@ type (
 		From        string
 		Age         uint32
 		Token       []byte
+		Cause       uint8
 	}
 	oracleBroadcast struct {
 		Origin     string
@@ -75,6 +76,7 @@ func toOracle(m *wire.Message) *oracleMessage {
 		o.Updates[i] = oracleUpdate{
 			Name: u.Name, Addr: u.Addr, Meta: []byte(u.Meta), Epoch: u.Epoch,
 			Incarnation: u.Incarnation, State: uint8(u.State), From: u.From, Age: u.Age, Token: []byte(u.Token),
+			Cause: uint8(u.Cause),
 		}
 	}
 	for i, b := range m.Broadcasts {
@@ -102,7 +104,7 @@ func fromOracle(o *oracleMessage) wire.Message {
 				Name: u.Name, Addr: u.Addr, Meta: string(u.Meta), Epoch: u.Epoch,
 				Incarnation: u.Incarnation, State: wire.State(u.State), Token: string(u.Token),
 			},
-			From: u.From, Age: u.Age,
+			From: u.From, Age: u.Age, Cause: wire.Cause(u.Cause),
 		})
 	}
 	for _, b := range o.Broadcasts {

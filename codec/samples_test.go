@@ -173,7 +173,7 @@ func random(rng *rand.Rand) wire.Message {
 				Name: text(), Addr: text(), Meta: text(), Epoch: number(),
 				Incarnation: uint32(number()), State: wire.State(rng.IntN(256)), Token: text(),
 			},
-			From: text(), Age: uint32(number()),
+			From: text(), Age: uint32(number()), Cause: wire.Cause(rng.IntN(2) * rng.IntN(256)),
 		}
 	}
 	bin := func() []byte { // nil where it is empty, as Decode has it

@@ -329,7 +329,7 @@ func TestCrowdedLastCall(t *testing.T) {
 // Where packets and streams go the same way, a ping over a stream says nothing new
 // while other members are heard.
 func TestStreamsOnTheWayOfPackets(t *testing.T) {
-	b := newBench(t, func(c *core.Config) { c.OneWay = true })
+	b := newBench(t, func(c *core.Config) { c.OneWay, c.PauseGrace = true, 0 })
 	b.meet("x", "y", "z")
 	streams := func(sent []sent) (n int) {
 		for _, p := range sent {

@@ -247,7 +247,7 @@ func TestLifeguardOwnProbeConfirms(t *testing.T) {
 	claims := about("b", plain(b.until(ping.at+time.Second)))
 	own := false
 	for _, u := range claims {
-		own = own || u == claim("b", 0, wire.Suspect, "self")
+		own = own || u == silent(claim("b", 0, wire.Suspect, "self"))
 	}
 	if !own {
 		t.Errorf("after a failed probe of a suspect %+v is claimed", claims)

@@ -28,7 +28,7 @@ func TestPaper42FailedProbeSuspects(t *testing.T) {
 		t.Fatal("nobody is told")
 	}
 	for _, u := range claims {
-		if u != claim(name, 0, wire.Suspect, "self") {
+		if u != silent(claim(name, 0, wire.Suspect, "self")) {
 			t.Errorf("claimed %+v", u)
 		}
 	}

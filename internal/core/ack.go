@@ -15,7 +15,10 @@ func (m *Machine) receiveAck(from Path, msg *wire.Message) {
 	if !from.Stream {
 		m.notePackets(m.in.from, false)
 	}
-	if !m.ackProbe(from, msg) && !m.ackRelay(msg) && !m.departure.receiveAck(msg) && !m.messages.receiveAck(from, msg) && msg.Seq < protocol.FirstWatchSeq {
+	m.untold.noteAck(m.in.from, msg.Seq)
+	called := m.ackCall(msg)
+	if !m.ackProbe(from, msg) && !m.ackRelay(msg) && !m.departure.receiveAck(msg) && !m.messages.receiveAck(from, msg) &&
+		!called && msg.Seq < protocol.FirstWatchSeq {
 		m.noteLate(from, msg.Seq)
 	}
 }
@@ -37,6 +40,9 @@ func (m *Machine) ackProbe(from Path, msg *wire.Message) bool {
 	p.active = false
 	m.stats.ProbesAcked++
 	m.health.NoteAck()
+	if p.periodic {
+		m.noteCalm(p.began)
+	}
 	var took time.Duration
 	switch {
 	case msg.Sender.Name != p.name:
@@ -55,14 +61,15 @@ func (m *Machine) ackProbe(from Path, msg *wire.Message) bool {
 			delete(m.witnesses, p.ref)
 			if !p.repeated { // otherwise it is unknown to which ping the ack responds
 				m.table.observe(p.ref, m.now-p.began)
+				m.hearsay.roundTrip = m.now - p.began
 				m.messages.reportPing(p.ref, m.now-p.began, msg.Payload)
 			}
 		}
 		m.antiEntropy.noteAgreement(p.ref, view)
-		m.noteDigest(p.ref, view)
+		m.antiEntropy.noteDigest(p.ref, view)
 	} else if m.table.is(p.ref, p.name, p.epoch) { // a relay forwards the digest, too
 		m.noteWitness(p.ref, msg.Sender.Name)
-		if m.solitude.endAt != 0 && m.table.row(p.ref).private != 0 { // there may be no other way to it
+		if !m.rollCall.has(p.ref) { // there may be no other way to it
 			m.show(p.ref, 0, protocol.Refuted)
 		}
 		m.antiEntropy.noteAgreement(p.ref, view)
@@ -94,6 +101,9 @@ func (m *Machine) findRelay(p *probe, name string) (int, bool) {
 // noteLate counts a response that no request waits for. One over a stream is no
 // sign of a congestion: it is also late if its packets were lost.
 func (m *Machine) noteLate(from Path, seq uint32) {
+	if seq == m.rollCall.seq {
+		return
+	}
 	m.stats.MessagesLate++
 	if !from.Stream {
 		m.health.NoteLate(seq)

@@ -65,7 +65,7 @@ func TestChangesNeedAdmission(t *testing.T) {
 	u := tokened(claim("x", 2, wire.Alive, ""), "good")
 	u.Meta, u.Addr = "fine", "elsewhere"
 	b.gossip("y", u)
-	if m, _ := b.m.Member("x"); m != u.Member {
+	if m := b.held("x"); m != u.Member {
 		t.Errorf("%+v", m)
 	}
 }

@@ -19,7 +19,26 @@ func (r *refutation) changeIdentity(alter func(*Identity)) {
 		return
 	}
 	r.nextIncarnation(r.table.keepIdentity(identity))
+	// The new incarnation would refute suspicions that this node does not hear. A
+	// new address or token may be what ends that.
+	if r.table.peers() > 0 && r.health.Silence() > deafPeriods*r.ProbeInterval && identity.Addr == before.Addr && identity.Token == before.Token {
+		r.withheld = true
+		r.out.event(Event{Kind: LocalChanged, Before: before, After: r.table.member(wire.Self), Reason: protocol.Announced})
+		return
+	}
 	r.announce(before)
+}
+
+// deafPeriods is the number of periods without a message after which changes
+// wait for one.
+const deafPeriods = 2
+
+// announceWithheld gossips the changes that have waited for a message.
+func (r *refutation) announceWithheld() {
+	if r.withheld {
+		r.withheld = false
+		r.gossip.disseminate(r.claim())
+	}
 }
 
 // nextIncarnation gives the local member an identity and the next incarnation.

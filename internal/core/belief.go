@@ -1,6 +1,7 @@
 package core
 
 import (
+	"cmp"
 	"time"
 
 	"github.com/swim-go/swim/internal/protocol"
@@ -45,6 +46,7 @@ func (m *Machine) applyClaim(u *wire.Update, fromList, spread bool) {
 	case !m.table.row(ref).sameIdentity(&claim) && !m.admits(&claim):
 	case protocol.Live(before.State) && m.doubtsDeparture(&claim):
 		m.suspectDeparture(ref, &claim, spread)
+	case m.checkVerdict(ref, &claim, spread):
 	default:
 		m.setState(ref, &claim, heardReason(&claim), spread)
 	}
@@ -122,6 +124,9 @@ func (m *Machine) setState(ref wire.Ref, u *wire.Update, reason protocol.Reason,
 		by = "" // it is no accuser
 		m.noteWitness(ref, from)
 	}
+	seen, private := before, m.privateAfter(ref, &before, u)
+	seen.State = cmp.Or(m.table.row(ref).private, before.State)
+	m.table.setPrivate(ref, private)
 	if protocol.Live(u.State) {
 		m.table.set(ref, u, m.now)
 	} else {
@@ -139,48 +144,39 @@ func (m *Machine) setState(ref wire.Ref, u *wire.Update, reason protocol.Reason,
 	} else {
 		m.suspicions.remove(ref)
 	}
-	m.reportChange(ref, before, reason, by)
+	if !protocol.Live(after.State) || after.Epoch != before.Epoch {
+		delete(m.untold, ref)
+	} else if seen.State == wire.Failed && after.Incarnation > before.Incarnation && private != wire.Failed {
+		m.oweVerdict(ref, before.Incarnation, m.in.sender == after.Name || m.table.row(ref).flags.has(declared))
+	}
+	m.reportChange(ref, &before, &seen, reason, by)
+	news := wire.Update{Member: after, From: from, Age: u.Age, Cause: u.Cause}
+	if after.State == wire.Alive {
+		if news.Cause = 0; private == wire.Suspect {
+			news.Cause = wire.Silent // see privateAfter
+			m.askSoon(ref)
+		}
+	}
 	if spread {
-		m.gossip.disseminate(wire.Update{Member: after, From: from, Age: u.Age, Cause: u.Cause})
+		m.gossip.disseminate(news)
 		if after.State == wire.Left || after.State == wire.Failed && before.State != wire.Suspect {
 			m.gossip.hurry()
 		}
 	}
 }
 
-// reportChange tells the users of this node that the row of a member has changed. before is
-// what it was. While the users see a state of their own, they do not see that of the row.
-func (m *Machine) reportChange(ref wire.Ref, before wire.Member, reason protocol.Reason, by string) {
-	r, after := m.table.row(ref), m.table.member(ref)
-	shown := after
-	if r.private != 0 {
-		before.State = r.private
-		if r.private == wire.Failed && after.State == wire.Suspect {
-			shown.State = wire.Failed // a suspicion is no sign of life
-		} else {
-			m.table.setPrivate(ref, 0)
-		}
+// reportChange reports that the row of a member has changed. before is what it
+// was, and seen what the users saw.
+func (m *Machine) reportChange(ref wire.Ref, before, seen *wire.Member, reason protocol.Reason, by string) {
+	after, shown := m.table.member(ref), m.table.view(ref)
+	private := seen.State != before.State || shown.State != after.State
+	if private {
+		m.out.event(Event{Kind: RowChanged, Before: *before, After: after})
 	}
-	if before == shown {
-		return
+	if *seen != shown {
+		m.out.event(Event{Kind: Changed, Before: *seen, After: shown, Reason: explain(seen, &shown, reason), By: by, Private: private})
+		m.messages.noteChange(ref, seen, &shown)
 	}
-	if before.State == wire.Failed && after.State == wire.Alive && before.Epoch == after.Epoch &&
-		(m.in.sender == after.Name || r.flags.has(declared)) {
-		m.tellVerdict(ref, before.Incarnation)
-	}
-	m.out.event(Event{
-		Kind: Changed, Before: before, After: shown, Reason: explain(&before, &after, reason), By: by, Private: r.private != 0,
-	})
-	m.messages.noteChange(ref, &before, &shown)
-}
-
-// tellVerdict tells a member that it was declared failed in an incarnation. If it
-// was paused only briefly, it refutes the suspicion first. Then no member holds
-// it for failed any more, and it would not hear that it was.
-func (m *Machine) tellVerdict(ref wire.Ref, incarnation uint32) {
-	u := wire.Update{Member: m.table.member(ref), From: m.cfg.Name}
-	u.State, u.Incarnation = wire.Failed, incarnation
-	m.sendUpdate(ref, u)
 }
 
 // explain adjusts the reason of a change to the previous state.
@@ -211,6 +207,9 @@ func (m *Machine) claim(ref wire.Ref) wire.Update {
 		return m.refutation.claim()
 	}
 	u := m.table.claim(ref, m.now)
+	if u.State == wire.Alive && m.table.row(ref).private != 0 {
+		u.Cause = wire.Silent // see privateAfter
+	}
 	if u.State == wire.Suspect {
 		if s := m.suspicions.of(ref); s != nil {
 			u.From, u.Cause = s.accusers[0], s.cause

@@ -143,6 +143,7 @@ func (m *Machine) Leave(now time.Duration) {
 	}
 	m.probes.stop()
 	m.outage.end()
+	m.rollCall.stop()
 	m.suspicions.clear()
 	m.reconnects.stop()
 	m.antiEntropy.stop()
@@ -162,4 +163,5 @@ func (m *Machine) Resumed(now, pause time.Duration) {
 	m.begin(now)
 	m.health.NotePause(pause)
 	m.refutation.notePause(pause)
+	m.callAfterPause(pause)
 }

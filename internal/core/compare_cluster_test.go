@@ -77,7 +77,7 @@ func phantom(i int, incarnation uint32, state wire.State) wire.Member {
 func (p *pair) tell(n *sim.Node, members ...wire.Member) {
 	msg := wire.Message{Kind: protocol.Gossip, Sender: wire.Sender{Name: "teller", Epoch: 1}}
 	for _, m := range members {
-		msg.Updates = append(msg.Updates, wire.Update{Member: m})
+		msg.Updates = append(msg.Updates, proved(wire.Update{Member: m}))
 	}
 	p.s.Inject(n, core.Path{Addr: "10.255.0.1:1"}, &msg)
 }

@@ -32,7 +32,7 @@ func (m *Machine) EndedUnseen(now time.Duration, name string, epoch uint64) {
 	}
 	m.table.setRefuses(ref, true)
 	if m.table.allRefuse() {
-		m.setIsolated(true)
+		m.isolate()
 		m.startSolitude()
 	}
 }

@@ -39,7 +39,7 @@ func TestEndedProcessHasFailed(t *testing.T) {
 }
 
 // The last member tells only its own user that the others have ended, and takes
-// that back for each one that it hears.
+// that back for each one that answers.
 func TestEndOfAllOthersIsPrivate(t *testing.T) {
 	b := newBench(t)
 	b.meet("b", "c")
@@ -49,7 +49,7 @@ func TestEndOfAllOthersIsPrivate(t *testing.T) {
 	}
 	b.m.EndedUnseen(b.now, "c", 1)
 	events := b.m.Events()
-	if len(events) != 3 || events[0].Kind != core.Isolated || !events[1].Private || events[1].After.State != wire.Failed || events[1].Reason != protocol.PortClosed {
+	if len(events) != 5 || events[0].Kind != core.Isolated || !events[4].Private || events[4].After.State != wire.Failed || events[4].Reason != protocol.PortClosed {
 		t.Errorf("%+v", events)
 	}
 	if b.m.Len() != 1 || b.news.Len() != 0 {
@@ -60,10 +60,10 @@ func TestEndOfAllOthersIsPrivate(t *testing.T) {
 		t.Errorf("later: isolated %v, %d live members", b.m.Isolated(), b.m.Len())
 	}
 	for i, name := range []string{"b", "c"} {
-		b.gossip(name)
+		b.receive(name, wire.Message{Kind: protocol.Ack, Seq: 1})
 		b.until(b.now + time.Second)
 		if b.m.Isolated() || b.m.Len() != i+2 {
-			t.Errorf("after a packet of %s: isolated %v, %d live members", name, b.m.Isolated(), b.m.Len())
+			t.Errorf("after an answer of %s: isolated %v, %d live members", name, b.m.Isolated(), b.m.Len())
 		}
 	}
 }

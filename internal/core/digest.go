@@ -57,18 +57,17 @@ type difference struct {
 	nextAt time.Duration // the earliest time for another comparison
 }
 
-// noteDigest reports whether the digest from a ping or an ack of a member
-// equals the local one. It starts a comparison of the member lists if digests
-// keep being different.
+// noteDigest starts a comparison of the member lists if the digests from the
+// pings and acks of members keep being different from the local one.
 //
 // While updates spread, all digests differ, so more of them are needed then.
 // But waiting for the end of all updates would be wrong: in a cluster that
 // changes all the time there is none, and a node that missed an update would
 // lack it until the next sync.
-func (a *antiEntropy) noteDigest(with wire.Ref, digest uint32) (same bool) {
-	if none := digest <= protocol.NoView; none || digest == a.detector.digest() {
+func (a *antiEntropy) noteDigest(with wire.Ref, digest uint32) {
+	if digest <= protocol.NoView || digest == a.detector.digest() {
 		a.difference.count = 0
-		return !none
+		return
 	}
 	a.difference.count++
 	after := compareAfter
@@ -76,13 +75,12 @@ func (a *antiEntropy) noteDigest(with wire.Ref, digest uint32) (same bool) {
 		after = compareAfterNews
 	}
 	if a.difference.count < after || a.SyncInterval <= 0 || a.now < a.difference.nextAt || a.table.self().state != wire.Alive {
-		return false
+		return
 	}
 	a.difference.count = 0
 	a.difference.nextAt = a.now + a.compareInterval()
 	a.stats.Differences++
 	a.startComparison(with, false)
-	return false
 }
 
 // compareInterval returns the minimum time between two comparisons because of

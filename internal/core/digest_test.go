@@ -50,7 +50,9 @@ func TestDigestIsTheSumOverTheTable(t *testing.T) {
 			most = max(most, m.table.live)
 			want := m.table.self().digest()
 			for ref := range m.table.refs() {
-				want += m.table.rows[ref].digest()
+				if !m.table.unsettled(ref) {
+					want += m.table.rows[ref].digest()
+				}
 			}
 			if got := m.digest(); got != onWire(want) {
 				t.Fatalf("seed %d, claim %d: digest %#x, the rows' sum is %#x", seed, i, got, want)

@@ -1,6 +1,7 @@
 package core
 
 import (
+	"cmp"
 	"time"
 
 	"github.com/swim-go/swim/internal/protocol"
@@ -381,28 +382,32 @@ func (m *Machine) fewAccusers() bool {
 
 // doubtsFailure reports whether the verdict of another node about a live member
 // only begins a suspicion here, and confirms none. After a partition, each half
-// has declared the other one failed. If both believed that when they meet
-// again, all members would be failed.
+// lists the other one as failed. And the accuser of a paused member may not have
+// reached its host.
 func (m *Machine) doubtsFailure(ref wire.Ref, u *wire.Update, fromList bool) bool {
-	return u.State == wire.Failed && protocol.Live(m.table.row(ref).state) && (fromList || m.crossedCut(ref, u))
+	s := m.suspicions.of(ref)
+	paused := s != nil && s.cause == wire.Paused && u.Cause < wire.Paused && m.now < s.began+m.PauseGrace
+	return u.State == wire.Failed && protocol.Live(m.table.row(ref).state) && (fromList || paused)
 }
 
-// cutPeriods is the number of periods for which the verdicts of a member that
-// has returned may be from the time in which it was cut off.
-const cutPeriods = 5
+// checkShare is ProbeTimeout divided by the shortest check of a verdict, and
+// checkTrips its time in round trips.
+const checkShare, checkTrips = 25, 4
 
-// crossedCut reports whether a verdict in gossip may come from the other side
-// of a cut. If that lasted about as long as a suspicion, the other side has
-// reached verdicts while this one only suspects their accusers.
-func (m *Machine) crossedCut(ref wire.Ref, u *wire.Update) bool {
-	since := m.now - cutPeriods*m.ProbeInterval
-	if m.table.failedSince(u.From, since) {
-		return true
+// checkTime returns the time for which any other verdict waits for the answer to
+// a ping: it may come from the other side of a cut. One without a suspicion
+// before it most likely does, and waits for a whole probe. The end of a process
+// was seen by its watchers, and does not wait.
+func (m *Machine) checkTime(ref wire.Ref, u *wire.Update) (wait time.Duration, probe bool) {
+	r, s := m.table.row(ref), m.suspicions.of(ref)
+	switch {
+	case u.State != wire.Failed || !protocol.Live(r.state) || u.Epoch != r.identity.Epoch || u.Cause == wire.Ended || !m.mayJudge():
+		return 0, false
+	case u.Cause != 0 && (s == nil || m.now-s.began < m.ProbeTimeout):
+		return m.directTimeout(ref) + m.relayTimeout(), true
 	}
-	if s := m.suspicions.of(ref); s != nil && m.now-s.began >= s.least/2 {
-		return false // the member has had time to refute on this side, too
-	}
-	return m.table.missedSince(u.From, since) || m.in.sender != u.Name && m.table.missedSince(m.in.sender, since)
+	trip := cmp.Or(time.Duration(r.roundTrip)*time.Microsecond, m.hearsay.roundTrip)
+	return min(max(checkTrips*trip, m.ProbeTimeout/checkShare), m.ProbeTimeout), false
 }
 
 // doubtsDeparture reports whether the update that a member has left only begins
@@ -419,13 +424,12 @@ func (m *Machine) doubtsEnd() bool { return m.health.Isolated() }
 // 7. Isolation
 
 const (
-	// isolationPeriods is the number of periods without any message after which
-	// a node with live members is isolated. Each member sends a probe in each
-	// period, so this is no coincidence.
+	// isolationPeriods is the number of periods without any answer after which
+	// a node with live members is isolated. Probes and a roll call have asked.
 	isolationPeriods = 5
 	// refusedPeriods replaces it if the ports of all refuse connections.
 	refusedPeriods = 2
-	// solitudePeriods is the number of periods without any message after which
+	// solitudePeriods is the number of periods without any answer after which
 	// an isolated node declares all members failed, to its own users.
 	solitudePeriods = 30
 	// refusalPings is the number of pings after a refused stream, for all
@@ -435,15 +439,7 @@ const (
 
 // isCutOff reports whether this node is isolated.
 func (m *Machine) isCutOff() bool {
-	return m.table.peers() > 0 && (m.solitude.alone || m.silentTooLong() || m.refusedTooLong())
-}
-
-// silentTooLong reports whether the silence means isolation. If few members all
-// probe slowly, none may have sent anything. So a slow node first needs a probe
-// without a response.
-func (m *Machine) silentTooLong() bool {
-	unasked := m.health.Score() > 0 && m.table.peers() <= 2 && m.probes.periodic.began <= m.health.LastHeard()
-	return m.health.Silence() > isolationPeriods*m.ProbeInterval && !unasked
+	return m.table.peers() > 0 && (m.health.Unanswered() > isolationPeriods*m.ProbeInterval || m.refusedTooLong())
 }
 
 // refusedTooLong reports whether the ports of all members refuse connections,
@@ -488,5 +484,5 @@ func (m *Machine) isAlone() (protocol.Reason, bool) {
 	if m.LoneTime > 0 && m.table.peers() <= 2 {
 		wait = m.LoneTime
 	}
-	return protocol.Expired, m.health.Unanswered() >= wait
+	return protocol.Expired, m.health.Ignored() >= wait
 }

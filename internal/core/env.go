@@ -29,6 +29,7 @@ type input struct {
 	sender   string   // refers to the packet
 	from     wire.Ref // of the sender, or wire.Self if it was no live member before this message
 	newcomer bool     // the sender was no live member before this message
+	answer   bool     // the message shows that the sender hears this node
 	refusal  error    // the reason for which an update of the sender about itself is not admitted
 }
 
@@ -53,6 +54,11 @@ func (e *env) nextSeq() uint32 {
 		e.seq = 1 // 0 means that there is no request
 	}
 	return e.seq
+}
+
+// usedSince reports whether seq is the number first, or of a later request.
+func (e *env) usedSince(first, seq uint32) bool {
+	return seq < protocol.FirstWatchSeq && (seq-first)%protocol.FirstWatchSeq <= (e.seq-first)%protocol.FirstWatchSeq
 }
 
 // jitter returns a random part of d.

@@ -98,6 +98,21 @@ func claim(name string, incarnation uint32, s wire.State, from string) wire.Upda
 	}}
 }
 
+// unanswered returns u as an accuser sends it that has heard nothing from the host.
+func unanswered(u wire.Update) wire.Update {
+	u.Cause = wire.Silent
+	return u
+}
+
+// proved returns a verdict as a watcher sends it, which needs no check. Other
+// updates stay as they are.
+func proved(u wire.Update) wire.Update {
+	if u.State == wire.Failed {
+		u.Cause = wire.Ended
+	}
+	return u
+}
+
 // meet adds live members and removes the waiting updates about them.
 func (b *bench) meet(names ...string) {
 	b.t.Helper()
@@ -303,16 +318,22 @@ func describe(packets []core.Packet) (text []string) {
 	return text
 }
 
-// state returns the state of a member, or 0 if it is unknown.
-func (b *bench) state(name string) wire.State {
+// held returns a member as the users see it, but without a private suspicion.
+func (b *bench) held(name string) wire.Member {
 	m, _ := b.m.Member(name)
-	return m.State
+	if m.State == wire.Suspect {
+		m, _ = b.m.Peer(name)
+	}
+	return m
 }
+
+// state returns the state of a member, or 0 if it is unknown.
+func (b *bench) state(name string) wire.State { return b.held(name).State }
 
 // want fails unless a member has that state and incarnation.
 func (b *bench) want(name string, s wire.State, incarnation uint32) {
 	b.t.Helper()
-	if m, _ := b.m.Member(name); m.State != s || m.Incarnation != incarnation {
+	if m := b.held(name); m.State != s || m.Incarnation != incarnation {
 		b.t.Errorf("at %v %s is held for %v at incarnation %d, want %v at %d", b.now, name, m.State, m.Incarnation, s, incarnation)
 	}
 }

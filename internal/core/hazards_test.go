@@ -22,7 +22,7 @@ func TestLaterFailureOfFailedMemberIsKept(t *testing.T) {
 	for _, gone := range []wire.State{wire.Failed, wire.Left} {
 		b := newBench(t)
 		b.meet("c")
-		b.gossip("c", claim("b", 1, wire.Alive, ""), claim("b", 1, gone, "c"), claim("b", 10, gone, "c"))
+		b.gossip("c", claim("b", 1, wire.Alive, ""), proved(claim("b", 1, gone, "c")), proved(claim("b", 10, gone, "c")))
 		b.want("b", gone, 10)
 		b.gossip("c", claim("b", 2, wire.Alive, ""), claim("b", 10, wire.Alive, ""))
 		b.want("b", gone, 10)
@@ -44,7 +44,7 @@ func TestFailedMemberIsToldOfItsFailure(t *testing.T) {
 			} {
 				b := newBench(t, func(c *core.Config) { c.Streams = false })
 				b.meet("b", "c")
-				b.gossip("c", claim("b", 100, state, "c"))
+				b.gossip("c", proved(claim("b", 100, state, "c")))
 				b.news.Forget("b")
 				send.Sender = wire.Sender{Name: "b", Epoch: 1, Incarnation: own}
 				b.receive("b", send)
@@ -98,13 +98,13 @@ func TestGreatestIncarnationCanBeRefuted(t *testing.T) {
 	for _, at := range []uint32{1 << 31, math.MaxUint32 - 1, math.MaxUint32} {
 		accused, observer := newBench(t), newBench(t, func(c *core.Config) { c.Name = "other" })
 		observer.meet("self")
-		accusation := claim("self", at, wire.Failed, "c")
+		accusation := proved(claim("self", at, wire.Failed, "c"))
 		accused.gossip("c", accusation)
 		observer.gossip("c", accusation)
 		observer.want("self", wire.Failed, at)
 		answer := wire.Update{Member: accused.m.Local()}
 		observer.gossip("self", answer)
-		if m, _ := observer.m.Member("self"); m.State != wire.Alive || m != answer.Member {
+		if m := observer.held("self"); m.State != wire.Alive || m != answer.Member {
 			t.Errorf("accused at %d it says %+v, and is believed to be %+v", at, answer.Member, m)
 		}
 	}
@@ -183,6 +183,7 @@ func TestFailureInListOnlySuspects(t *testing.T) {
 		b.gossip("b", claim("b", 1, wire.Alive, ""))
 		b.want("b", wire.Alive, 1)
 		b.gossip("c", claim("b", 1, wire.Failed, "c")) // gossip counts
+		b.until(b.now + time.Second)
 		b.want("b", wire.Failed, 1)
 	}
 }
@@ -269,7 +270,7 @@ func TestSuspicionWaitsForTheRelays(t *testing.T) {
 	b.until(b.now + 499*time.Millisecond)
 	b.want("b", wire.Alive, 0)
 	b.receive("d", wire.Message{Kind: protocol.Ack, Seq: ping.Msg.Seq, Target: "b"})
-	b.until(b.now + 2*time.Second)
+	b.until(b.now + 400*time.Millisecond)
 	if b.m.Stats().ProbesAcked != 1 || b.state("b") != wire.Alive {
 		t.Errorf("b is %v; %+v", b.state("b"), b.m.Stats())
 	}
@@ -277,8 +278,7 @@ func TestSuspicionWaitsForTheRelays(t *testing.T) {
 
 // With a wrong precedence, nodes would disagree. All nodes reach the same state
 // of a member, that of wire.Supersedes, in whatever order and however often
-// they get the updates. Only verdicts of a member that is failed itself count
-// as suspicions.
+// they get the updates.
 func TestOrderOfUpdatesDoesNotMatter(t *testing.T) {
 	for seed := range uint64(300) {
 		rng := rand.New(rand.NewPCG(seed, 0))
@@ -286,7 +286,7 @@ func TestOrderOfUpdatesDoesNotMatter(t *testing.T) {
 		for range 12 {
 			u := claim(string(rune('b'+rng.IntN(2))), rng.Uint32N(3), wire.Alive+wire.State(rng.IntN(4)), "x")
 			u.Epoch = 1 + rng.Uint64N(2)
-			claims = append(claims, u)
+			claims = append(claims, proved(u))
 		}
 		one, other := newBench(t), newBench(t)
 		one.gossip("x", claims...)
@@ -302,8 +302,7 @@ func TestOrderOfUpdatesDoesNotMatter(t *testing.T) {
 					best = u.Member
 				}
 			}
-			m1, _ := one.m.Member(name)
-			m2, _ := other.m.Member(name)
+			m1, m2 := one.held(name), other.held(name)
 			if m1 != best || m2 != best {
 				t.Fatalf("seed %d: %+v and %+v, want %+v", seed, m1, m2, best)
 			}

@@ -81,7 +81,7 @@ func TestLyingSelector(t *testing.T) {
 	l := &liar{refs: []wire.Ref{wire.Self, -1, 1, 2, 3, 99, 1 << 30, -1 << 31}}
 	b := newBench(t, func(c *core.Config) { c.Selector, c.ReconnectInterval = l, 0 })
 	b.meet("b", "c", "d") // 1, 2 and 3
-	b.gossip("b", claim("d", 0, wire.Failed, "b"))
+	b.gossip("b", proved(claim("d", 0, wire.Failed, "b")))
 	b.gossip("c", claim("self", 5, wire.Suspect, "b"))
 	all := b.until(time.Minute)
 	asked := map[uint32]int{}

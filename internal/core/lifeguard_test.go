@@ -122,7 +122,7 @@ func TestLifeguardHealthSaturates(t *testing.T) {
 	if got := b.m.Health(); got != 8 {
 		t.Errorf("health %d after 20 refutations, want S = 8", got)
 	}
-	for range 20 {
+	for b.m.Stats().ProbesAcked < 20 {
 		b.ack(b.next(protocol.Ping).Packet)
 	}
 	if got := b.m.Health(); got != 0 {
@@ -140,11 +140,16 @@ func TestLifeguardHealthStretchesProbes(t *testing.T) {
 			b.gossip("b", claim("self", uint32(i), wire.Suspect, "b"))
 		}
 		ping := b.next(protocol.Ping)
-		if asked := b.next(protocol.PingReq); asked.at-ping.at != (lhm+1)*500*time.Millisecond {
+		asked := b.next(protocol.PingReq)
+		for asked.Msg.Seq != ping.Msg.Seq {
+			asked = b.next(protocol.PingReq)
+		}
+		if asked.at-ping.at != (lhm+1)*500*time.Millisecond {
 			t.Errorf("LHM %d: relays are asked after %v", lhm, asked.at-ping.at)
 		}
 		for b.state("b") == wire.Alive {
 			b.until(b.m.Deadline())
+			b.receive("c", wire.Message{Kind: protocol.Ack, Seq: 1}) // this node is not isolated
 		}
 		if verdict := b.now - ping.at; verdict != (lhm+1)*time.Second {
 			t.Errorf("LHM %d: the verdict falls after %v", lhm, verdict)
@@ -247,7 +252,7 @@ func TestLifeguardOwnProbeConfirms(t *testing.T) {
 	claims := about("b", plain(b.until(ping.at+time.Second)))
 	own := false
 	for _, u := range claims {
-		own = own || u == silent(claim("b", 0, wire.Suspect, "self"))
+		own = own || u == unanswered(claim("b", 0, wire.Suspect, "self"))
 	}
 	if !own {
 		t.Errorf("after a failed probe of a suspect %+v is claimed", claims)

@@ -35,6 +35,9 @@ type Machine struct {
 	witnesses  witnesses
 	suspicions suspicions
 	outage     outage
+	hearsay    hearsay
+	untold     untold
+	rollCall   rollCall
 	solitude   solitude
 	reconnects reconnects
 	questions  questions
@@ -51,6 +54,7 @@ func New(cfg Config, now time.Duration) *Machine {
 		health:     health.New(health.Config{Period: cfg.ProbeInterval, Timeout: cfg.ProbeTimeout, MaxScore: cfg.HealthMax}, now),
 		neighbour:  neighbour{position: protocol.Position(cfg.Name)},
 		reconnects: reconnects{next: noDeadline},
+		rollCall:   rollCall{next: noDeadline, due: now + calmPeriods*cfg.ProbeInterval, last: now - calmPeriods*cfg.ProbeInterval, lastProbe: now},
 		nextSweep:  noDeadline,
 	}
 	e, t, out := &m.env, &m.table, &m.out
@@ -85,7 +89,7 @@ func (m *Machine) Receive(now time.Duration, from Path, msg *wire.Message) {
 	}
 	m.findSender(&msg.Sender)
 	restarted := m.antiEntropy.isRestart(&msg.Sender)
-	m.noteMessage(from)
+	m.noteMessage(from, msg)
 	m.refutation.noteMessage(from, msg)
 	m.applyClaims(from, msg)
 	if m.refuseSender(from, msg) {
@@ -130,12 +134,13 @@ func (m *Machine) Tick(now time.Duration) {
 	m.begin(now)
 	m.expireRelays()
 	m.advanceProbes()
+	m.believeVerdicts()
 	m.expireSuspicions()
 	m.antiEntropy.advanceJoins()
 	m.departure.tick()
 	m.refutation.tick()
-	m.endSolitude()
 	m.startProbe()
+	m.advanceRollCall()
 	m.antiEntropy.tick()
 	m.sweep()
 	m.reconnect()
@@ -146,7 +151,7 @@ func (m *Machine) Tick(now time.Duration) {
 // Deadline returns the time at which Tick next has work.
 func (m *Machine) Deadline() time.Duration {
 	return min(
-		m.probes.deadline(), m.relays.deadline(), m.suspicions.deadline(), m.solitude.deadline(),
+		m.probes.deadline(), m.relays.deadline(), m.suspicions.deadline(), m.hearsay.deadline(), m.rollCall.deadline(),
 		m.reconnects.next, m.nextSweep, m.refutation.deadline(), m.antiEntropy.deadline(),
 		m.gossip.deadline(), m.messages.deadline(), m.departure.deadline(),
 	)

@@ -103,6 +103,9 @@ const (
 	// Probed: a probe of After has ended. Took is the round-trip time if After
 	// responded directly, and otherwise 0. Requires Config.Probes.
 	Probed
+	// RowChanged: the row of a member has changed from Before to After, while the
+	// users see a private state. Otherwise Changed reports both.
+	RowChanged
 )
 
 // Event is one change or message that a Machine reports to its node.
@@ -110,8 +113,8 @@ type Event struct {
 	Kind          EventKind
 	Before, After wire.Member
 	Reason        protocol.Reason
-	// Private marks a Changed that only the users of this node see, because
-	// it hears no other one, or did not until now.
+	// Private marks a Changed that only the users of this node see; see
+	// contact.go.
 	Private bool
 	// By is the accuser, or the member on the other side.
 	By    string

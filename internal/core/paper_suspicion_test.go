@@ -28,7 +28,7 @@ func TestPaper42FailedProbeSuspects(t *testing.T) {
 		t.Fatal("nobody is told")
 	}
 	for _, u := range claims {
-		if u != silent(claim(name, 0, wire.Suspect, "self")) {
+		if u != unanswered(claim(name, 0, wire.Suspect, "self")) {
 			t.Errorf("claimed %+v", u)
 		}
 	}
@@ -146,7 +146,7 @@ func TestPaper42Overrides(t *testing.T) {
 			b.want("b", rule.held, 5)
 			before := b.m.Stats().ClaimsApplied
 			incarnation := uint32(4 + i)
-			b.gossip("c", claim("b", incarnation, rule.claimed, "c"))
+			b.gossip("c", proved(claim("b", incarnation, rule.claimed, "c")))
 			if want {
 				b.want("b", rule.claimed, incarnation)
 			} else {

@@ -258,7 +258,7 @@ func TestPaper42SuspectsTakePart(t *testing.T) {
 	if ping := b.only(protocol.Ping); ping.To != addr("b") {
 		t.Errorf("the relay pings %s", ping.To)
 	}
-	b.gossip("c", claim("b", 0, wire.Failed, "c"))
+	b.gossip("c", proved(claim("b", 0, wire.Failed, "c")))
 	b.receive("c", wire.Message{Kind: protocol.PingReq, Seq: 2, Target: "b"})
 	if nack := b.only(protocol.Nack); nack.To != addr("c") || nack.Msg.Target != "b" {
 		t.Errorf("asked to ping the failed: %+v", nack.Msg)

@@ -114,10 +114,14 @@ func (m *Machine) startProbe() {
 		m.stats.ProbesCut++
 	}
 	m.health.NotePeriod(m.seq)
-	m.setIsolated(m.isCutOff())
+	if m.isCutOff() {
+		m.isolate()
+	}
 	m.antiEntropy.welcomeAgain()
 	ref, ok := m.nextTarget()
-	if !ok {
+	if !ok { // without questions, no answers are missing
+		m.endIsolation()
+		m.noteCalm(m.now)
 		return
 	}
 	if !m.table.peer(ref) {
@@ -166,6 +170,7 @@ func (m *Machine) newPing(ref wire.Ref, seq uint32, stream bool) *wire.Message {
 	if m.table.row(ref).state == wire.Suspect {
 		m.out.addUpdate(msg, m.claim(ref))
 	}
+	m.addVerdicts(msg, ref)
 	return msg
 }
 
@@ -226,6 +231,11 @@ func (m *Machine) probeIndirectly(p *probe) {
 // failProbe ends a probe without a response, or extends it.
 func (m *Machine) failProbe(p *probe) {
 	p.active = false
+	if p.accepted && p.periodic { // its host answers, so this is no cut
+		m.noteCalm(p.began)
+	} else if !p.accepted && m.table.row(p.ref).present() == 1 {
+		m.wantRollCall()
+	}
 	switch doubt := m.doubtAboutProbe(p); doubt {
 	case unsent:
 		// Unless this node has the problem, the hosts of the target and of

@@ -130,14 +130,13 @@ func (m *Machine) OnProbation() bool { return m.refutation.probation.waiting }
 // the number of those that needed to know of it.
 func (m *Machine) Confirmed() (confirmed, members int) { return m.departure.confirmed() }
 
-// Isolated reports whether no packets arrive although there are live members.
+// Isolated reports whether no member answers although there are live ones.
 // Members that solitude declared failed count as live.
 func (m *Machine) Isolated() bool { return m.health.Isolated() }
 
-// Silence returns the time without packets from other nodes until now, and
+// Silence returns the time without answers from other nodes until now, and
 // reports whether it is too long. The event Isolated follows with the next probe.
-// Unlike that, it makes no exception for slow probes: Majority promises a time.
 func (m *Machine) Silence(now time.Duration) (since time.Duration, isolated bool) {
-	since = m.health.Silence() + max(now-m.now, 0)
+	since = m.health.Unanswered() + max(now-m.now, 0)
 	return since, m.health.Isolated() || m.table.peers() > 0 && since > isolationPeriods*m.ProbeInterval
 }

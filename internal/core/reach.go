@@ -256,6 +256,7 @@ func isAddressed(msg *wire.Message) bool {
 // noteMessage records a message from another node. One to the announced address
 // proves that it is reached.
 func (r *refutation) noteMessage(from Path, msg *wire.Message) {
+	r.announceWithheld()
 	if !from.Stream {
 		r.reach.packetsUntil = r.now + packetPeriods*r.ProbeInterval
 	}

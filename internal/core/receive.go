@@ -1,6 +1,7 @@
 package core
 
 import (
+	"bytes"
 	"strings"
 
 	"github.com/swim-go/swim/internal/protocol"
@@ -102,17 +103,6 @@ func (m *Machine) findSender(s *wire.Sender) {
 	}
 }
 
-// noteMessage records that a message has arrived from another node.
-func (m *Machine) noteMessage(from Path) {
-	if m.health.Isolated() {
-		m.out.event(Event{Kind: Reconnected})
-	}
-	silence := m.now - m.health.LastHeard()
-	m.health.NoteMessage(m.in.from, from.Stream)
-	m.table.setRefuses(m.in.from, false)
-	m.leaveSolitude(silence)
-}
-
 // applyClaims applies the updates in a message.
 func (m *Machine) applyClaims(from Path, msg *wire.Message) {
 	isSync := msg.Kind == protocol.Sync || msg.Kind == protocol.SyncReply
@@ -142,10 +132,13 @@ func (m *Machine) receivePing(from Path, msg *wire.Message) {
 		}
 		m.antiEntropy.addNewer(ack, msg.Updates)
 	}
+	if bytes.Equal(msg.Payload, passCall) && !m.in.newcomer {
+		m.wantRollCall()
+	}
 	m.messages.addAckPayload(ack, from)
 	m.gossip.piggyback(ack)
 	if ref, ok := m.table.find(msg.Sender.Name); ok && m.table.is(ref, msg.Sender.Name, msg.Sender.Epoch) && m.table.peer(ref) {
-		m.noteDigest(ref, *protocol.ViewDigest(msg))
+		m.antiEntropy.noteDigest(ref, *protocol.ViewDigest(msg))
 	}
 }
 

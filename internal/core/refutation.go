@@ -28,6 +28,7 @@ type refutation struct {
 	conflict  conflict
 	probation probation
 	reach     reach
+	withheld  bool // a change of the local member is not gossiped yet
 }
 
 // told is what the message in hand has said about this node.

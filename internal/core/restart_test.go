@@ -76,7 +76,7 @@ func TestForgedRestartYields(t *testing.T) {
 func TestReplacedRestartIsNotCompared(t *testing.T) {
 	b := newBench(t, func(c *core.Config) { c.MaxMembers = 3 })
 	b.meet("x", "y")
-	b.gossip("y", claim("x", 0, wire.Failed, "y"))
+	b.gossip("y", proved(claim("x", 0, wire.Failed, "y")))
 	b.receive("x", wire.Message{
 		Kind: protocol.Gossip, Sender: wire.Sender{Name: "x", Epoch: 2}, Updates: []wire.Update{claim("z", 0, wire.Alive, "")},
 	})

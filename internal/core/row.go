@@ -18,7 +18,7 @@ type row struct {
 	state       wire.State
 	refuses     bool // its port refused the last stream, and no packet came since
 	flags       flags
-	private     wire.State // for the users of this node alone, 0 if it is the same; see solitude
+	private     wire.State // for the users of this node alone, 0 if it is the same; see contact.go
 }
 
 // flags are the properties that few members have.
@@ -33,12 +33,19 @@ const (
 	returned
 	// declared: this node itself has declared it failed.
 	declared
-	// recovered: its last change was the refutation of a suspicion.
-	recovered
 )
 
 // causeShift is the place of the wire.Cause of a failed member in its flags.
 const causeShift = 6
+
+// present returns 1 if the users of this node see the member as alive, and
+// otherwise 0.
+func (r *row) present() int {
+	if r.state == wire.Alive && r.private == 0 {
+		return 1
+	}
+	return 0
+}
 
 // cause returns why a member has failed, or 0.
 func (r *row) cause() wire.Cause { return wire.Cause(r.flags >> causeShift) }

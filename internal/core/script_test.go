@@ -192,6 +192,10 @@ func (p *play) event(e *core.Event) string {
 		return fmt.Sprintf("is cut off from %d", e.Count)
 	case core.Reconnected:
 		return "is reconnected"
+	case core.DeclaredFailed:
+		return "hears that it was declared failed"
+	case core.RowChanged:
+		return fmt.Sprintf("row %s -> %s", before, after)
 	case core.Conflicted:
 		return fmt.Sprintf("conflict: the process at %s is %s too", p.at(e.After.Addr), e.After.Name)
 	}

@@ -22,15 +22,18 @@ type table struct {
 	// of a message. It may be free by now, or belong to another member.
 	sender wire.Ref
 	// changed has the time of the last change of the members that have failed or
-	// left, and of those that have returned or recovered. Others do not need it.
+	// left, and of those that have returned. Others do not need it.
 	changed map[wire.Ref]time.Duration
 	live    int
 	dead    int
 	// privatelyFailed is the number of live members that are unsettled.
 	privatelyFailed int
-	sum             uint64 // of the digests of the rows, except the local one
-	selfDigest      uint64 // of that one; each ping and ack needs it
-	version         uint64 // grows with each call of set
+	// present is the number of other members that the users see as alive, and
+	// peak the greatest number that were live together and have not left.
+	present, peak int
+	sum           uint64 // of the digests of the rows, except the local one
+	selfDigest    uint64 // of that one; each ping and ack needs it
+	version       uint64 // grows with each call of set
 }
 
 // newTable returns a table with the local member alone. secret keys the hashes
@@ -141,17 +144,6 @@ func (t *table) failedSince(name string, since time.Duration) bool {
 	return r.state == wire.Failed || r.flags.has(returned) && t.changed[ref] > since
 }
 
-// missedSince reports whether another member is suspect or failed, or was after
-// a time and its process had lived on.
-func (t *table) missedSince(name string, since time.Duration) bool {
-	ref, ok := t.find(name)
-	if !ok || ref == wire.Self {
-		return false
-	}
-	r := &t.rows[ref]
-	return r.state == wire.Suspect || r.state == wire.Failed || r.flags.has(returned|recovered) && t.changed[ref] > since
-}
-
 // allRefuse reports whether the ports of all live members refuse connections.
 func (t *table) allRefuse() bool {
 	for ref := range t.refs() {
@@ -217,14 +209,21 @@ func (t *table) set(ref wire.Ref, u *wire.Update, at time.Duration) {
 	if r.state == wire.Failed && protocol.Live(u.State) {
 		r.flags.set(returned, sameProcess)
 	}
-	r.flags.set(recovered, r.state == wire.Suspect && u.State == wire.Alive && sameProcess)
 	if u.State == wire.Failed {
 		r.flags.set(declared, u.From == t.name(wire.Self))
 	}
 	r.setCause(u)
 	t.count(r.state, -1)
 	t.count(u.State, +1)
+	switch {
+	case u.State == wire.Left && r.state != 0 && r.state != wire.Left:
+		t.peak--
+	case u.State == wire.Failed && r.state == 0 && u.Cause != wire.Ended: // it may live beyond a cut
+		t.peak++
+	}
+	t.present -= r.present()
 	r.incarnation, r.state = u.Incarnation, u.State
+	t.present, t.peak = t.present+r.present(), max(t.peak, t.peers())
 	t.sum += r.digest()
 	t.noteChange(ref, at)
 	t.version++
@@ -250,10 +249,15 @@ func (t *table) setPrivate(ref wire.Ref, s wire.State) {
 	if t.unsettled(ref) {
 		t.privatelyFailed--
 	}
+	t.present -= t.rows[ref].present()
 	if t.rows[ref].private = s; s == wire.Failed {
 		t.privatelyFailed++
 	}
+	t.present += t.rows[ref].present()
 }
+
+// inMinority reports whether the users see at most half of the cluster alive.
+func (t *table) inMinority() bool { return 2*(t.present+1) <= t.peak+1 }
 
 // setRefuses records whether the port of a member refuses connections.
 func (t *table) setRefuses(ref wire.Ref, refuses bool) { t.rows[ref].refuses = refuses }
@@ -271,7 +275,7 @@ func (t *table) setBlocked(ref wire.Ref, path flags, blocked bool) bool {
 
 // noteChange records the time of a change of a member, if it is needed.
 func (t *table) noteChange(ref wire.Ref, at time.Duration) {
-	if r := &t.rows[ref]; protocol.Live(r.state) && !r.flags.has(returned|recovered) {
+	if r := &t.rows[ref]; protocol.Live(r.state) && !r.flags.has(returned) {
 		delete(t.changed, ref)
 		return
 	}
@@ -285,7 +289,7 @@ func (t *table) remove(ref wire.Ref) {
 	delete(t.changed, ref)
 	t.names.remove(ref, t.rows)
 	t.count(t.rows[ref].state, -1)
-	t.rows[ref] = row{}
+	t.rows[ref], t.peak = row{}, min(t.peak, t.size()-1)
 	t.free = append(t.free, ref)
 }
 

@@ -124,7 +124,7 @@ func majority(nodes []*sim.Node, size int) bool {
 func TestVerdictIsToldAfterItsRefutation(t *testing.T) {
 	b := newBench(t, noProbes)
 	b.meet("b", "c", "d")
-	b.gossip("c", claim("b", 0, wire.Failed, "d"))
+	b.gossip("c", proved(claim("b", 0, wire.Failed, "d")))
 	b.gossip("b", claim("b", 1, wire.Alive, ""))
 	b.want("b", wire.Alive, 1)
 	for _, p := range b.packets {

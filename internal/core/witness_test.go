@@ -102,7 +102,7 @@ func TestLossyMemberCondemnsNobody(t *testing.T) {
 func TestRelayTellsWhoIsGone(t *testing.T) {
 	b := newBench(t)
 	b.meet("b", "c", "d")
-	b.gossip("d", claim("b", 2, wire.Failed, "d"))
+	b.gossip("d", proved(claim("b", 2, wire.Failed, "d")))
 	b.receive("c", wire.Message{Kind: protocol.PingReq, Seq: 9, Target: "b"})
 	nack := b.only(protocol.Nack).Msg
 	if nack.Seq != 9 || len(nack.Updates) != 1 || nack.Updates[0].Name != "b" || nack.Updates[0].State != wire.Failed {

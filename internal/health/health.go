@@ -29,10 +29,9 @@ type Local struct {
 	// this node itself is slow or badly connected.
 	score int
 
-	last   time.Duration // time of the last message from another node
-	from   wire.Ref      // its sender, or wire.Self if that was no live member
-	paused time.Duration // time since then in which this process did not run
-	muted  time.Duration // time since then in which it could not send
+	heard    wait     // since the last message from another node
+	from     wire.Ref // its sender, or wire.Self if that was no live member
+	answered wait     // since the last one that showed that this node is heard
 
 	resumed time.Duration // end of the last pause, or of the last deafness
 	stuck   time.Duration // see StuckSince
@@ -44,6 +43,13 @@ type Local struct {
 	streamAcks int
 
 	congestion congestion
+}
+
+// wait is the time since a message.
+type wait struct {
+	since  time.Duration
+	paused time.Duration // the part in which this process did not run
+	muted  time.Duration // the part in which it could not send
 }
 
 const (
@@ -63,10 +69,12 @@ func New(cfg Config, now time.Duration) Local { return Local{cfg: cfg, now: now}
 func (h *Local) Advance(now, due time.Duration) {
 	if now-due >= h.cfg.Timeout/pauseShare {
 		h.resumed = now
-		h.paused += now - max(due, h.now)
+		h.heard.paused += now - max(due, h.now)
+		h.answered.paused += now - max(due, h.now)
 	}
 	if h.mute {
-		if h.muted += now - h.now; h.muted >= h.cfg.Timeout {
+		h.answered.muted += now - h.now
+		if h.heard.muted += now - h.now; h.heard.muted >= h.cfg.Timeout {
 			h.stuck = now
 		}
 	}
@@ -74,15 +82,21 @@ func (h *Local) Advance(now, due time.Duration) {
 }
 
 // NoteMessage records a message from another node. from is wire.Self if that is
-// no live member. It ends an isolation and a deafness.
+// no live member. It ends a deafness.
 func (h *Local) NoteMessage(from wire.Ref, stream bool) {
-	h.last, h.from, h.paused, h.muted = h.now, from, 0, 0
+	h.heard, h.from = wait{since: h.now}, from
 	if !stream {
 		h.streamAcks = 0
 	}
 	if h.deaf { // the responses to other last calls may be lost too
 		h.deaf, h.resumed = false, h.now
 	}
+}
+
+// NoteAnswer records a message that shows that another node hears this one. Only
+// that is contact, and ends an isolation.
+func (h *Local) NoteAnswer() {
+	h.answered = wait{since: h.now}
 	if h.isolated { // probes without a response said nothing about this node
 		h.isolated, h.score = false, 0
 	}
@@ -107,8 +121,8 @@ func (h *Local) NoteDeaf() { h.deaf = true }
 // SetMute records whether the network refuses the packets of this node.
 func (h *Local) SetMute(mute bool) { h.mute = mute }
 
-// SetIsolated records whether live members should have been heard by now.
-func (h *Local) SetIsolated(isolated bool) { h.isolated = isolated }
+// NoteIsolated records that live members should have answered by now.
+func (h *Local) NoteIsolated() { h.isolated = true }
 
 // Score returns the local health multiplier: 0 is good, and MaxScore the worst.
 func (h *Local) Score() int { return h.score }
@@ -119,21 +133,24 @@ func (h *Local) Mute() bool { return h.mute }
 // Deaf reports whether no message has arrived since NoteDeaf.
 func (h *Local) Deaf() bool { return h.deaf }
 
-// Isolated reports whether no messages arrive although there are live members.
+// Isolated reports whether no member has answered since NoteIsolated.
 func (h *Local) Isolated() bool { return h.isolated }
 
 // PacketsBlocked reports whether streams reach this node, but no packets.
 func (h *Local) PacketsBlocked() bool { return h.streamAcks >= blockedAfter }
 
 // LastHeard returns the time of the last message from another node.
-func (h *Local) LastHeard() time.Duration { return h.last }
+func (h *Local) LastHeard() time.Duration { return h.heard.since }
 
 // LastSender returns the sender of that message, or wire.Self if it was no live
 // member.
 func (h *Local) LastSender() wire.Ref { return h.from }
 
 // HeardSince reports whether a message arrived after t.
-func (h *Local) HeardSince(t time.Duration) bool { return h.last > t }
+func (h *Local) HeardSince(t time.Duration) bool { return h.heard.since > t }
+
+// AnsweredSince reports whether an answer arrived after t.
+func (h *Local) AnsweredSince(t time.Duration) bool { return h.answered.since > t }
 
 // PausedSince reports whether this node may have missed messages after t,
 // because it was paused or deaf.
@@ -153,10 +170,13 @@ func (h *Local) Lagging() bool {
 
 // Silence returns the time without messages from other nodes. The pauses of
 // this process do not count, because packets may wait in its socket.
-func (h *Local) Silence() time.Duration { return h.now - h.last - h.paused }
+func (h *Local) Silence() time.Duration { return h.now - h.heard.since - h.heard.paused }
 
-// Unanswered returns the part of the Silence in which this node could send.
-func (h *Local) Unanswered() time.Duration { return h.Silence() - h.muted }
+// Unanswered returns the time without answers, likewise.
+func (h *Local) Unanswered() time.Duration { return h.now - h.answered.since - h.answered.paused }
+
+// Ignored returns the part of that in which this node could send.
+func (h *Local) Ignored() time.Duration { return h.Unanswered() - h.answered.muted }
 
 // Scale extends a time by the local health multiplier (Lifeguard IV-A).
 func (h *Local) Scale(d time.Duration) time.Duration { return d * time.Duration(h.score+1) }

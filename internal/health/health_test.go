@@ -35,14 +35,17 @@ func TestScoreExtendsTimeoutsWithinItsLimits(t *testing.T) {
 	}
 }
 
-func TestIsolationSuspendsTheScoreAndAMessageResetsIt(t *testing.T) {
+func TestIsolationSuspendsTheScoreAndAnAnswerResetsIt(t *testing.T) {
 	h := start()
 	h.NoteSlow()
-	if h.SetIsolated(true); h.Patience(s) != s {
+	if h.NoteIsolated(); h.Patience(s) != s {
 		t.Errorf("an isolated node waits %v", h.Patience(s))
 	}
-	if h.NoteMessage(2, false); h.Isolated() || h.Score() != 0 || h.LastSender() != 2 {
+	if h.NoteMessage(2, false); !h.Isolated() || h.LastSender() != 2 {
 		t.Errorf("after a message: %+v", h)
+	}
+	if h.NoteAnswer(); h.Isolated() || h.Score() != 0 {
+		t.Errorf("after an answer: %+v", h)
 	}
 }
 
@@ -69,8 +72,8 @@ func TestMuteNodeIsStuckOnlyIfItHearsNothing(t *testing.T) {
 				h.NoteMessage(1, false)
 			}
 		}
-		if h.StuckSince(11*s) == hears || h.Unanswered() != 0 {
-			t.Errorf("hears=%v: stuck=%v, unanswered for %v", hears, h.StuckSince(11*s), h.Unanswered())
+		if h.StuckSince(11*s) == hears || h.Ignored() != 0 {
+			t.Errorf("hears=%v: stuck=%v, unanswered for %v", hears, h.StuckSince(11*s), h.Ignored())
 		}
 	}
 }

@@ -67,7 +67,7 @@ func (n *Node) notSent(m *wire.Message, err error) {
 // publish passes on an event that is not a change of a member.
 func (n *Node) publish(e *core.Event, in *inbound) {
 	switch e.Kind {
-	case core.Changed:
+	case core.Changed, core.RowChanged:
 		if n.layers.guest != nil {
 			n.checkMember(&e.After)
 		}

@@ -57,7 +57,7 @@ func (s *Sim) input(n *Node, from core.Path, msg *wire.Message) {
 
 // noteChange tells the broadcasts of a node about a change of a member.
 func (s *Sim) noteChange(n *Node, e *core.Event) {
-	if n.B != nil && e.Kind == core.Changed && !e.Private {
+	if n.B != nil && (e.Kind == core.Changed && !e.Private || e.Kind == core.RowChanged) {
 		n.B.MemberChanged(n.clock(s.now), &e.Before, &e.After)
 	}
 }

@@ -1,0 +1,118 @@
+package core
+
+import (
+	"github.com/swim-go/swim/internal/protocol"
+	"github.com/swim-go/swim/wire"
+)
+
+// Contact means that another node answers this one. That its packets arrive
+// is not enough, and neither is the word of others that it lives.
+//
+// The rows say what the cluster believes. The users of this node may see a worse,
+// private state, which no other node is told: a member is suspect to them if it
+// has missed a roll call (rollcall.go), and failed if this node has given up
+// all (solitude.go). Only an answer of the member ends that. So Majority can count
+// the members that the users see as alive.
+
+// isAnswer reports whether a message shows that its sender hears this node. A
+// stream needs both directions.
+func isAnswer(from Path, msg *wire.Message) bool {
+	switch msg.Kind {
+	case protocol.Ack, protocol.Nack, protocol.SyncReply, protocol.Comparison, protocol.Receipt, protocol.Refusal:
+		return true
+	}
+	return from.Stream
+}
+
+// noteMessage records that a message has arrived from another node.
+func (m *Machine) noteMessage(from Path, msg *wire.Message) {
+	sender := m.in.from
+	m.health.NoteMessage(sender, from.Stream)
+	m.table.setRefuses(sender, false)
+	if m.in.answer = isAnswer(from, msg); m.in.answer {
+		m.endIsolation()
+	}
+	switch r := m.table.row(sender); {
+	case r.private == 0 || m.solitude.alone:
+	case m.in.answer && (r.private == wire.Failed || !m.rollCall.has(sender)): // otherwise it may be older than the call
+		m.show(sender, 0, protocol.Refuted)
+	case r.private == wire.Failed: // users get no messages from a failed member
+		m.show(sender, wire.Suspect, protocol.ProbeFailed)
+	}
+}
+
+// isolate reports that no member answers this node. It cannot know whether the
+// network or all other members failed, so it declares none of them failed yet.
+func (m *Machine) isolate() {
+	if m.health.Isolated() {
+		return
+	}
+	m.out.event(Event{Kind: Isolated, Count: m.table.peers()})
+	m.health.NoteIsolated()
+	m.rollCall.stop()
+	m.doubtAll()
+}
+
+// endIsolation records an answer. After an isolation it shows that one member
+// is back, and the others are asked.
+func (m *Machine) endIsolation() {
+	isolated := m.health.Isolated()
+	if m.health.NoteAnswer(); isolated {
+		m.out.event(Event{Kind: Reconnected})
+		m.leaveSolitude()
+		m.resumeRollCall()
+	}
+}
+
+// doubtAll shows all alive members as suspect until they answer.
+func (m *Machine) doubtAll() {
+	for ref := range m.table.refs() {
+		m.doubt(ref)
+	}
+}
+
+// doubt shows a live member as suspect until it answers, and reports whether
+// that is new. The refutation of a suspect is no answer.
+func (m *Machine) doubt(ref wire.Ref) bool {
+	if !m.table.peer(ref) || m.table.row(ref).private != 0 {
+		return false
+	}
+	m.show(ref, wire.Suspect, protocol.ProbeFailed)
+	return true
+}
+
+// show sets the state that the users see, and reports it.
+func (m *Machine) show(ref wire.Ref, s wire.State, reason protocol.Reason) {
+	before := m.table.view(ref)
+	m.table.setPrivate(ref, s)
+	if after := m.table.view(ref); after.State != before.State {
+		m.out.event(Event{Kind: Changed, Before: before, After: after, Reason: reason, By: m.cfg.Name, Private: true})
+		m.messages.noteChange(ref, &before, &after)
+	}
+}
+
+// privateAfter returns the private state of a member whose row is about to
+// become equal to an update. before is the row until now.
+//
+// Where a cut is in one direction, news still comes from the other side. So a
+// node in a minority needs an answer from each member that returns. The others
+// save those packets. Such a member is passed on as alive with a Cause, so that a
+// node that does not know it yet asks as well.
+func (m *Machine) privateAfter(ref wire.Ref, before *wire.Member, u *wire.Update) wire.State {
+	r := m.table.row(ref)
+	switch {
+	case !protocol.Live(u.State):
+		return 0
+	case m.solitude.alone, r.private == wire.Failed && u.State == wire.Suspect: // a suspicion is no sign of life
+		return wire.Failed
+	case m.in.answer && m.in.sender == u.Name && (m.in.newcomer || r.private == 0):
+		return 0
+	case r.private == wire.Suspect && before.Epoch == u.Epoch, m.health.Isolated() && r.present() == 0:
+		return wire.Suspect
+	case u.State != wire.Alive || r.present() == 1:
+		return 0
+	case before.State == 0 && u.Cause != 0, m.table.inMinority() && (before.State != 0 || !m.in.answer):
+		return wire.Suspect
+	}
+	return 0
+}

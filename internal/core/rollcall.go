@@ -1,0 +1,331 @@
+package core
+
+import (
+	"slices"
+	"time"
+
+	"github.com/swim-go/swim/internal/protocol"
+	"github.com/swim-go/swim/wire"
+)
+
+// rollCall finds out within two periods which members still answer this node.
+// Probes cannot: after a cut, most members have their turn much later, and
+// suspicions spread badly when most gossip is lost. Both sides would have the
+// Majority meanwhile.
+//
+// A quiet cluster has no roll calls. A node calls the roll when its probe of an
+// alive member fails, when its probes have become too rare to show a cut, and
+// after a pause. It pings all members, then again and through relays. Those that
+// stay silent are suspect to its users, and get a probe. If that is more than the
+// one suspect, the members that have answered call the roll too. Every cut
+// separates two neighbours on the ring, so it is noticed on both sides.
+//
+// In a larger cluster, a sample stands for all members. If most of it answers,
+// the others are taken to do so as well, and likewise if hardly any does.
+type rollCall struct {
+	calls []call
+	next  time.Duration // the time for the next tries
+	seq   uint32        // of the latest tries
+	// due is the time for the next roll call. Answered probes put it off.
+	due       time.Duration
+	last      time.Duration // the start of the last one
+	lastProbe time.Duration // the start of the last answered probe
+	wanted    bool          // there is a sign of a cut, so it is not put off
+	// more reports that members with a private state may wait for a call.
+	more   bool
+	sample sample
+}
+
+// call is the question to one member.
+type call struct {
+	ref     wire.Ref
+	seq     uint32 // of its first ping; answers to earlier requests are too old
+	tries   int
+	sampled bool
+}
+
+// sample counts the calls that stand for all members.
+type sample struct {
+	size, answered, missed int
+	random                 bool // otherwise its members all had a private state
+}
+
+const (
+	// maxCalls is the maximum number of members that are asked at a time.
+	maxCalls = 64
+	// callTries is the number of pings to each, two in a period, and callRelays
+	// the number of relays for each but the first.
+	callTries  = 4
+	callRelays = 2
+	// calmPeriods is the time in which two probes have to be answered. One of
+	// them went to the neighbour.
+	calmPeriods = 3
+	// stalePeriods is the longest pause after which earlier answers still count.
+	stalePeriods = 5
+)
+
+// passCall is the payload of a ping whose receiver has to call the roll.
+var passCall = []byte{1}
+
+func (c *rollCall) deadline() time.Duration { return min(c.next, c.due) }
+
+// stop ends all calls, because this node is isolated or has left.
+func (c *rollCall) stop() { *c = rollCall{next: noDeadline, due: noDeadline, last: c.last} }
+
+func (c *rollCall) find(ref wire.Ref) int {
+	return slices.IndexFunc(c.calls, func(k call) bool { return k.ref == ref })
+}
+
+func (c *rollCall) has(ref wire.Ref) bool { return c.find(ref) >= 0 }
+
+// noteCalm records that a periodic probe that began at a time was answered, or
+// that there was no member to probe.
+func (m *Machine) noteCalm(began time.Duration) {
+	c := &m.rollCall
+	if !c.wanted {
+		c.due = max(c.due, c.lastProbe+calmPeriods*m.ProbeInterval)
+	}
+	c.lastProbe = began
+}
+
+// wantRollCall starts a roll call now, or calmPeriods after the last one.
+func (m *Machine) wantRollCall() {
+	if c := &m.rollCall; c.due != noDeadline {
+		c.due, c.wanted = min(c.due, max(m.now, c.last+calmPeriods*m.ProbeInterval)), true
+	}
+}
+
+// resumeRollCall asks the members with a private state, after an isolation.
+func (m *Machine) resumeRollCall() {
+	if m.mayJudge() {
+		c := &m.rollCall
+		c.due, c.next, c.more = m.now+calmPeriods*m.ProbeInterval, m.now, true
+	}
+}
+
+// askSoon asks a member that has got a private state.
+func (m *Machine) askSoon(ref wire.Ref) {
+	if c := &m.rollCall; c.due != noDeadline {
+		if i := c.find(ref); i >= 0 && c.calls[i].tries > 0 { // it has just changed, so it may answer now
+			m.sendCall(ref, c.seq, false)
+		} else if len(c.calls) < maxCalls {
+			m.startCall(ref, false)
+		} else {
+			c.more = true
+		}
+	}
+}
+
+// callAfterPause makes up for the time in which this process could not notice a
+// cut. If there is none left for answers, they have to come first.
+func (m *Machine) callAfterPause(pause time.Duration) {
+	c := &m.rollCall
+	if c.due == noDeadline || pause < (calmPeriods-1)*m.ProbeInterval {
+		return
+	}
+	for _, k := range c.calls {
+		m.doubt(k.ref)
+	}
+	stale := pause > stalePeriods*m.ProbeInterval
+	if stale {
+		m.doubtAll()
+	}
+	c.calls, c.sample, c.more = c.calls[:0], sample{}, true
+	if stale || !m.savesCalls() {
+		m.callRoll()
+	}
+	for i := range c.calls {
+		c.calls[i].tries = min(int(pause/m.ProbeInterval), callTries)
+	}
+}
+
+// advanceRollCall sends the tries that are due, and starts a roll call if that is.
+func (m *Machine) advanceRollCall() {
+	c := &m.rollCall
+	if m.now >= c.next {
+		c.next, c.seq = noDeadline, m.nextSeq()
+		m.endCalls()
+		for i := range c.calls {
+			c.calls[i].tries++
+			m.sendCall(c.calls[i].ref, c.seq, c.calls[i].tries == callTries-1)
+			m.relayCall(c.calls[i].ref)
+			c.next = m.now + m.ProbeInterval/2
+		}
+		m.callPrivate()
+	}
+	if m.now >= c.due {
+		if c.last, c.due, c.wanted = m.now, m.now+calmPeriods*m.ProbeInterval, false; !m.savesCalls() {
+			m.callRoll()
+		}
+	}
+}
+
+// callRoll asks all live members, or a sample.
+func (m *Machine) callRoll() {
+	c := &m.rollCall
+	if m.table.peers() <= maxCalls {
+		for ref := range m.table.refs() {
+			if m.table.peer(ref) && !c.has(ref) && len(c.calls) < maxCalls {
+				m.startCall(ref, false)
+			}
+		}
+		return
+	}
+	if len(c.calls) > maxCalls/2 || c.sample.size > 0 {
+		return // the calls before are not decided
+	}
+	c.sample.random = true
+	for len(c.calls) < maxCalls { // not by the Selector, which may prefer the zone of this node
+		if ref := wire.Ref(m.rng.IntN(len(m.table.rows))); m.table.peer(ref) && !c.has(ref) {
+			m.startCall(ref, true)
+		}
+	}
+}
+
+// callPrivate asks members that the users do not see as their rows are.
+func (m *Machine) callPrivate() {
+	c := &m.rollCall
+	if !c.more || len(c.calls) > maxCalls/2 {
+		return
+	}
+	c.more = false
+	sampled := c.sample.size == 0 && m.table.peers() > maxCalls && m.table.inMinority()
+	rows := len(m.table.rows)
+	for i, first := 0, m.rng.IntN(rows); i < rows && !c.more; i++ {
+		ref := wire.Ref((first + i) % rows)
+		if r := m.table.row(ref); r.private != 0 && r.private != r.state && !c.has(ref) {
+			if c.more = len(c.calls) == maxCalls; !c.more {
+				m.startCall(ref, sampled)
+			}
+		}
+	}
+}
+
+func (m *Machine) startCall(ref wire.Ref, sampled bool) {
+	c := &m.rollCall
+	c.seq, c.next = m.nextSeq(), min(c.next, m.now+m.ProbeInterval/2)
+	c.calls = append(c.calls, call{ref: ref, seq: c.seq, tries: 1, sampled: sampled})
+	if sampled {
+		c.sample.size++
+	}
+	m.sendCall(ref, c.seq, false)
+}
+
+// sendCall pings a member. The ping takes no updates from the Disseminator,
+// which would be used up on members that are cut off.
+func (m *Machine) sendCall(ref wire.Ref, seq uint32, stream bool) {
+	m.newPing(ref, seq, m.blocksPackets(ref) || stream && m.triesStreams())
+}
+
+// relayCall requests pings of a member from some that have answered.
+func (m *Machine) relayCall(ref wire.Ref) {
+	asked := 0
+	for _, relay := range m.pickRelays(maxIndirect, ref) {
+		if asked < min(callRelays, m.IndirectProbes) && m.table.row(relay).present() == 1 && !m.rollCall.has(relay) {
+			asked++
+			msg := m.out.newPacketFor(relay, protocol.PingReq)
+			msg.Seq, msg.Target = m.rollCall.seq, m.table.name(ref)
+		}
+	}
+}
+
+// ackCall processes an ack for any request, and reports whether it answers a
+// call.
+func (m *Machine) ackCall(msg *wire.Message) bool {
+	c := &m.rollCall
+	if len(c.calls) == 0 {
+		return false
+	}
+	name := protocol.AckTarget(msg)
+	ref, ok := m.table.findPeer(name)
+	i := c.find(ref)
+	if !ok || i < 0 || !m.usedSince(c.calls[i].seq, msg.Seq) || msg.Sender.Name == name && m.in.newcomer {
+		return false
+	}
+	if msg.Sender.Name != name {
+		m.noteWitness(ref, msg.Sender.Name)
+	}
+	if c.calls[i].sampled {
+		c.sample.answered++
+	}
+	c.calls = slices.Delete(c.calls, i, i+1)
+	m.show(ref, 0, protocol.Refuted)
+	m.weighSample()
+	m.callPrivate()
+	if len(c.calls) == 0 {
+		c.next = noDeadline
+	}
+	return true
+}
+
+// endCalls ends the calls that have had all their tries.
+func (m *Machine) endCalls() {
+	c := &m.rollCall
+	missed, unsuspected := 0, false
+	probes := m.allowedProbes(maxCalls, false)
+	c.calls = slices.DeleteFunc(c.calls, func(k call) bool {
+		if k.tries < callTries && m.table.peer(k.ref) {
+			return false
+		}
+		if k.sampled {
+			c.sample.missed++
+		}
+		if !m.table.peer(k.ref) {
+			return true
+		}
+		alive := m.table.row(k.ref).state == wire.Alive
+		if m.doubt(k.ref) {
+			missed, unsuspected = missed+1, unsuspected || alive
+		}
+		if m.table.unsettled(k.ref) && m.health.AnsweredSince(m.now-m.ProbeInterval) {
+			m.keepVerdict(k.ref)
+		} else if alive && probes > 0 {
+			probes--
+			m.probeNow(k.ref)
+		}
+		c.more = true
+		return true
+	})
+	if (missed > 1 || unsuspected) && m.table.peers() <= maxCalls {
+		m.passRollCall()
+	}
+	m.weighSample()
+}
+
+// weighSample applies the result of a sample to the members that were not asked.
+func (m *Machine) weighSample() {
+	c := &m.rollCall
+	switch s := c.sample; {
+	case 2*s.answered > s.size:
+		minority := m.table.inMinority()
+		for ref := range m.table.refs() {
+			if r := m.table.row(ref); minority && r.private == wire.Suspect && r.state == wire.Alive && !c.has(ref) {
+				m.show(ref, 0, protocol.Refuted)
+			}
+		}
+	case s.answered+s.missed < s.size || s.size == 0:
+		return
+	case s.random && 4*s.answered < s.size && !m.table.inMinority():
+		m.passRollCall()
+		m.doubtAll()
+	}
+	c.sample = sample{}
+	for i := range c.calls {
+		c.calls[i].sampled = false
+	}
+}
+
+// passRollCall tells the members that have answered to call the roll.
+func (m *Machine) passRollCall() {
+	told := 0
+	for ref := range m.table.refs() {
+		if m.table.row(ref).present() == 1 && !m.rollCall.has(ref) && told < maxCalls {
+			told++
+			m.newPing(ref, m.rollCall.seq, m.blocksPackets(ref)).Payload = passCall
+		}
+	}
+}
+
+// savesCalls reports whether a roll call is left out, because it would add to the
+// overload of a large cluster.
+func (m *Machine) savesCalls() bool { return m.table.peers() > maxCalls && m.health.Congested() }

@@ -44,18 +44,33 @@ func (t *sessions) accept(a *arrival) error {
 	return nil
 }
 
-// admit enters the session of a message if its time is in range. The session
-// may be one that was forgotten. All of its messages that were accepted then
-// are from before the floor, so they do not open again.
+// admit enters the session of a message if that is recent, by the clock of this
+// node or by that of its sender. The session may be one that was forgotten. All
+// of its messages that were accepted then are from before the floor, so they do
+// not open again.
 func (t *sessions) admit(a *arrival, now reading) (*session, error) {
-	stamp := near(now.unix, a.time)
-	if !t.inRange(stamp, now) || stamp <= t.floor {
+	stamp, floor := near(now.unix, a.time), t.floor
+	if !t.inRange(stamp, now) {
+		twin := t.known[a.id.twin()]
+		if twin == nil || !t.opens(twin) {
+			return nil, envelope.ErrSkew
+		}
+		// As in a known session, the sender's clock may have stepped ahead.
+		sendersTime := twin.newest + seconds(now.mono-twin.heard)
+		floor = max(floor, twin.floor)
+		if stamp < sendersTime-seconds(t.maxSkew) {
+			return nil, envelope.ErrSkew
+		}
+	}
+	if stamp <= floor {
 		return nil, envelope.ErrSkew
 	}
 	// If the session began long before this node, messages that were
 	// recorded long ago stay out too: those of a correct sender do not
-	// arrive minutes apart.
-	s := &session{id: a.id, newest: stamp, floor: max(t.floor, stamp-seconds(t.maxSkew)-1)}
+	// arrive minutes apart. The floor is never in the future, or an attacker
+	// could silence the sender beyond the removal of a leaked key.
+	floor = max(floor, min(stamp-seconds(t.maxSkew), now.unix)-1)
+	s := &session{id: a.id, newest: stamp, floor: floor}
 	if !t.enter(s, now) {
 		return nil, envelope.ErrSessions
 	}

@@ -213,10 +213,8 @@ func (s *KeyedSealer) appendPrefix(dst []byte, plainBytes int) ([]byte, box, err
 		lane = 1
 	}
 	out, now := &s.sending[lane], s.received.now()
-	if out.key == nil || out.turn != now.turn || out.counter >= sessionMessages {
-		*out = sending{turn: now.turn}
-		s.random(out.id[:])
-		s.received.own(lane, out.id)
+	if out.id == (sessionID{}) || out.turn != now.turn || out.counter >= sessionMessages {
+		s.beginSessions(now.turn)
 	}
 	if out.key != key {
 		out.key, out.box = key, key.ciphers[s.algorithm](out.id[:])
@@ -230,4 +228,13 @@ func (s *KeyedSealer) appendPrefix(dst []byte, plainBytes int) ([]byte, box, err
 	s.random(dst[len(dst)-timeAt+saltAt:][:counterAt-saltAt])
 	dst = binary.BigEndian.AppendUint32(dst, uint32(now.unix))
 	return dst, out.box, nil
+}
+
+// beginSessions replaces the sessions of both lanes by a pair of twins.
+func (s *KeyedSealer) beginSessions(turn uint) {
+	packets, bulk := &s.sending[0], &s.sending[1]
+	*packets = sending{turn: turn}
+	s.random(packets.id[:])
+	*bulk = sending{id: packets.id.twin(), turn: turn}
+	s.received.own(packets.id, bulk.id)
 }

@@ -27,6 +27,13 @@ const (
 // and does not depend on clocks.
 type sessionID [saltAt - sessionAt]byte
 
+// twin returns the ID of the sender's session in the other lane. A receiver that
+// knows one of the two admits the other without its own clock; see admit.
+func (id sessionID) twin() sessionID {
+	id[len(id)-1] ^= 1
+	return id
+}
+
 // session is a session of a peer.
 type session struct {
 	id  sessionID
@@ -130,12 +137,12 @@ func (t *sessions) now() reading {
 	return t.clock.now(t.maxSkew)
 }
 
-// own records a session of this node. A node receives its own messages, and
+// own records the sessions of this node. A node receives its own messages, and
 // they do not confirm its clock.
-func (t *sessions) own(lane int, id sessionID) {
+func (t *sessions) own(packets, bulk sessionID) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.ours[lane] = id
+	t.ours = [lanes]sessionID{packets, bulk}
 }
 
 func (t *sessions) setMaxSkew(d time.Duration) {

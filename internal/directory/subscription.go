@@ -69,6 +69,33 @@ func (s *Subscription) Next() (Change, bool) {
 	return s.take()
 }
 
+// Version returns the number of changes so far, for Behind.
+func (s *Subscription) Version() uint64 {
+	s.directory.mu.Lock()
+	defer s.directory.mu.Unlock()
+	return s.directory.version
+}
+
+// Behind reports whether a change waits that began by the given version, or the
+// join of the named member. Later changes queue up behind those, so Next ends
+// this after one round at most.
+func (s *Subscription) Behind(version uint64, name string) bool {
+	s.directory.mu.Lock()
+	defer s.directory.mu.Unlock()
+	if e, waits := s.pending[name]; waits {
+		if c := e.Value.(*Change); !protocol.Live(c.before.State) || c.before.Epoch != c.after.Epoch {
+			return true
+		}
+	}
+	for e := s.order.Front(); e != nil; e = e.Next() {
+		// Only an isolation is ahead of older changes.
+		if c := e.Value.(*Change); c.first <= version || c.about != EventIsolated {
+			return c.first <= version
+		}
+	}
+	return false
+}
+
 // Follow sends the events of all changes on a channel, until ctx ends, or until
 // stopped is closed and the last event was received.
 func Follow[E any](ctx context.Context, d *Directory, stopped <-chan struct{}, events chan<- E, convert func(*Event) E) {

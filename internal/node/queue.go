@@ -22,7 +22,16 @@ type heard struct {
 	channel string
 	payload []byte
 	missed  int
+	came    arrival
 }
+
+// origin is a process that broadcasts.
+type origin struct {
+	name  string
+	epoch uint64
+}
+
+func (h *heard) origin() origin { return origin{h.from.Name, h.from.Epoch} }
 
 // heardQueue has the broadcasts that wait for a Delegate. It takes no memory
 // while there are none.
@@ -33,8 +42,8 @@ type heardQueue struct {
 	// gaps has, by origin, the last entry in waiting if that is a gap. So
 	// the number of gaps is bounded by the numbers of broadcasts and
 	// origins.
-	gaps map[string]*heard
-	wake chan struct{} // has a token while any wait
+	gaps map[origin]*heard
+	wake chan struct{} // has a token after an entry was added
 }
 
 func newHeardQueue() *heardQueue { return &heardQueue{wake: make(chan struct{}, 1)} }
@@ -44,33 +53,32 @@ func (q *heardQueue) add(h *heard) bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	if len(q.waiting) >= maxHeard || q.bytes > 0 && q.bytes+len(h.payload) > maxHeardBytes {
-		q.miss(h.from, 1)
+		q.miss(&heard{from: h.from, missed: 1, came: h.came})
 		return false
 	}
-	delete(q.gaps, h.from.Name)
+	delete(q.gaps, h.origin())
 	q.waiting = append(q.waiting, h)
 	q.bytes += len(h.payload)
 	q.signal()
 	return true
 }
 
-// addGap notes that count broadcasts of a member were lost.
-func (q *heardQueue) addGap(from Member, count int) {
+// addGap notes that broadcasts of a process were lost.
+func (q *heardQueue) addGap(gap *heard) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	q.miss(from, count)
+	q.miss(gap)
 }
 
-func (q *heardQueue) miss(from Member, count int) {
-	if gap := q.gaps[from.Name]; gap != nil {
-		gap.missed += count
+func (q *heardQueue) miss(gap *heard) {
+	if last := q.gaps[gap.origin()]; last != nil {
+		last.missed += gap.missed
 		return
 	}
-	gap := &heard{from: from, missed: count}
 	if q.gaps == nil {
-		q.gaps = make(map[string]*heard)
+		q.gaps = make(map[origin]*heard)
 	}
-	q.gaps[from.Name] = gap
+	q.gaps[gap.origin()] = gap
 	q.waiting = append(q.waiting, gap)
 	q.signal()
 }
@@ -82,8 +90,7 @@ func (q *heardQueue) signal() {
 	}
 }
 
-// take returns the entry that waits longest, or nil. One at a time, so that
-// events and messages have their turns.
+// take returns the entry that waits longest, or nil.
 func (q *heardQueue) take() *heard {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -93,14 +100,12 @@ func (q *heardQueue) take() *heard {
 	h := q.waiting[0]
 	q.waiting[0] = nil
 	q.bytes -= len(h.payload)
-	if q.gaps[h.from.Name] == h {
-		delete(q.gaps, h.from.Name)
+	if q.gaps[h.origin()] == h {
+		delete(q.gaps, h.origin())
 	}
 	if q.waiting = q.waiting[1:]; len(q.waiting) == 0 {
 		q.waiting, q.gaps = nil, nil
-		return h
 	}
-	q.signal()
 	return h
 }
 

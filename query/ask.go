@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"iter"
-	"math/rand/v2"
 	"slices"
 	"time"
 
@@ -69,7 +68,7 @@ func (q *Queries) ask(ctx context.Context, name string, payload []byte, options 
 	if run == nil {
 		return nil, errors.New("swim: the queries have no node; set Config.Delegate to their Delegate, and call Start first")
 	}
-	question := question{id: rand.Uint64(), name: name, payload: payload}
+	question := question{id: random(), name: name, payload: payload}
 	for _, option := range options {
 		option(&question.selection)
 	}

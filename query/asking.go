@@ -148,17 +148,21 @@ func (a *asking) answer(r *reply) bool {
 }
 
 // changed stops waiting for a member that no longer runs, or runs as another
-// process.
-func (a *asking) changed(m swim.Member) {
+// process. An event can be older than the question, so the present state of the
+// member has to agree with it. That state alone would end the question too soon,
+// while the last answer of the member still waits for its callback.
+func (a *asking) changed(event, present swim.Member) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	from := a.members[m.Name]
-	if from == nil || from.answered {
-		return
-	}
-	if live := m.State == swim.Alive || m.State == swim.Suspect; !live || m.Epoch != from.member.Epoch {
+	from := a.members[event.Name]
+	if from != nil && !from.answered && !from.runsAs(event) && !from.runsAs(present) {
 		a.fail(from, errGone)
 	}
+}
+
+// runsAs reports whether m is the process that was asked, and live.
+func (a *asked) runsAs(m swim.Member) bool {
+	return m.Epoch == a.member.Epoch && (m.State == swim.Alive || m.State == swim.Suspect)
 }
 
 // expire stops waiting for all members, in the order of their names.

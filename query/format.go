@@ -26,13 +26,12 @@ const (
 	// maxQuestions is the maximum number of questions that wait for
 	// answers.
 	maxQuestions = 256
-	// maxServing is the maximum number of functions that run at the same
-	// time.
+	// maxSlots is the maximum number of questions that are answered at the
+	// same time, and that of answers that are relayed. maxServing is the
+	// maximum for one asker.
+	maxSlots   = 256
 	maxServing = 64
-	// maxRelaying is the maximum number of answers that are relayed at the
-	// same time.
-	maxRelaying = 64
-	maxRelays   = 8
+	maxRelays  = 8
 
 	maxNameBytes    = 64
 	maxPayloadBytes = 64 << 10
@@ -65,7 +64,7 @@ const (
 	done                 // the payload is the answer
 	failed               // the payload is the text of an error
 	unhandled            // there is no function for the question
-	busy                 // maxServing functions are running
+	busy                 // there is no slot for the asker
 )
 
 type question struct {

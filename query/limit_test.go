@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"iter"
+	"strconv"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -77,7 +78,7 @@ func TestBusy(t *testing.T) {
 			t.Errorf("%+v", a)
 		}
 		synctest.Wait()
-		if s := q.Stats(); len(q.serving) != maxServing || q.open() != maxServing || s.Dropped != 1 {
+		if s := q.Stats(); q.serving.len() != maxServing || q.open() != maxServing || s.Dropped != 1 {
 			t.Errorf("%+v", s)
 		}
 		cancel()
@@ -149,4 +150,49 @@ func TestUnreadAnswersAreBounded(t *testing.T) {
 			t.Errorf("%d answers and %d errors, %+v", whole, unread, c.queries[0].Stats())
 		}
 	})
+}
+
+// node-1 does not reach node-0, so its answers wait. It still answers node-2.
+func TestOneWayLinkSparesOtherAskers(t *testing.T) {
+	inCluster(t, 4, func(t *testing.T, c *cluster) {
+		c.Network.Cut([]string{"node-1"}, []string{"node-0"})
+		for range 2 * maxServing {
+			c.queries[0].Ask(t.Context(), "name", nil, To("node-1"))
+			time.Sleep(20 * time.Millisecond)
+		}
+		c.want(c.ask(2, "name", To("node-1")), 2, 1)
+	})
+}
+
+// Askers that take all slots that they can get leave some for another one.
+func TestGreedyAskersLeaveSlots(t *testing.T) {
+	for _, askers := range []int{1, 4, 100} {
+		var s slots
+		for i := range askers * maxSlots {
+			s.take(strconv.Itoa(i % askers))
+		}
+		if s.held["0"] > maxServing || !s.take("another") {
+			t.Errorf("%d askers hold %d slots, the first %d", askers, s.used, s.held["0"])
+		}
+		for i := range 2 * maxSlots {
+			s.take("new-" + strconv.Itoa(i))
+		}
+		if s.used != maxSlots {
+			t.Errorf("%d slots are used, want %d", s.used, maxSlots)
+		}
+		for asker, held := range s.held {
+			for range held {
+				s.free(asker)
+			}
+		}
+		if s.used != 0 || len(s.held) != 0 {
+			t.Errorf("%d slots of %d askers are left", s.used, len(s.held))
+		}
+	}
+}
+
+func (s *slots) len() int {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.used
 }

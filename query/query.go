@@ -19,7 +19,8 @@
 //
 // All members that are asked need this package. A payload has at most 64 KiB,
 // an answer 1023 KiB, and a name 64 bytes. A node asks at most 256 questions at
-// a time, and answers 64.
+// a time. It answers up to 64 of one member and 256 in all; the busier it is, the
+// fewer of each member, so that none can keep the others out.
 package query
 
 import (
@@ -35,8 +36,8 @@ import (
 type Queries struct {
 	next     swim.Delegate
 	started  atomic.Pointer[running] // nil before NotifyStart
-	serving  chan struct{}           // has a token for each Func that runs
-	relaying chan struct{}           // has a token for each answer being relayed
+	serving  slots                   // for each Func, until its answer is sent
+	relaying slots                   // for each answer being relayed
 	counters counters
 
 	mu    sync.Mutex
@@ -44,9 +45,11 @@ type Queries struct {
 	asked map[uint64]*asking // by the id of the question
 }
 
-// Func answers a question. It runs in its own goroutine. ctx ends when the
-// asking node no longer waits for the answer, or this node stops. payload
-// belongs to the callee. The asking node receives a panic as an error.
+// Func answers a question. It runs in its own goroutine. ctx ends when this
+// node stops, or when the timeout of the question has passed since it arrived.
+// If that happens while it waits for a callback of the Delegate, Func is not
+// called. payload belongs to the callee. The asking node receives a panic as an
+// error.
 type Func func(ctx context.Context, from swim.Member, payload []byte) ([]byte, error)
 
 // New returns Queries that pass all other callbacks on to next, which may be
@@ -55,11 +58,7 @@ func New(next swim.Delegate) *Queries {
 	if next == nil {
 		next = swim.DelegateFuncs{}
 	}
-	return &Queries{
-		next:    next,
-		serving: make(chan struct{}, maxServing), relaying: make(chan struct{}, maxRelaying),
-		funcs: make(map[string]Func), asked: make(map[uint64]*asking),
-	}
+	return &Queries{next: next, funcs: make(map[string]Func), asked: make(map[uint64]*asking)}
 }
 
 // Handle registers the function that answers questions with the given name. It

@@ -195,7 +195,7 @@ func TestMemberIsKilledMeanwhile(t *testing.T) {
 		}
 		delete(got, "node-3")
 		c.want(got, 0, 0, 1, 2)
-		if n := len(c.queries[3].serving); n != 0 {
+		if n := c.queries[3].serving.len(); n != 0 {
 			t.Errorf("%d functions still run", n)
 		}
 	})

@@ -2,11 +2,20 @@ package query
 
 import (
 	"context"
+	cryptorand "crypto/rand"
+	"encoding/binary"
 	"math/rand/v2"
 	"slices"
 
 	"github.com/swim-go/swim"
 )
+
+// random returns a number from crypto/rand, which tests of whole nodes seed.
+func random() uint64 {
+	var b [8]byte
+	cryptorand.Read(b[:])
+	return binary.LittleEndian.Uint64(b[:])
+}
 
 // relays chooses up to n members to relay an answer to the asker.
 func (run *running) relays(n int, asker string) []string {
@@ -20,7 +29,7 @@ func (run *running) relays(n int, asker string) []string {
 			names = append(names, m.Name)
 		}
 	}
-	rand.Shuffle(len(names), func(i, j int) { names[i], names[j] = names[j], names[i] })
+	rand.New(rand.NewPCG(random(), 0)).Shuffle(len(names), func(i, j int) { names[i], names[j] = names[j], names[i] })
 	return slices.Clip(names[:min(n, len(names))])
 }
 
@@ -60,14 +69,12 @@ func (q *Queries) relay(run *running, r *reply, payload []byte) {
 		}
 		return
 	}
-	select {
-	case q.relaying <- struct{}{}:
-	default:
+	if !q.relaying.take(r.asker) {
 		q.counters.dropped.Add(1)
 		return
 	}
 	go func() {
-		defer func() { <-q.relaying }()
+		defer q.relaying.free(r.asker)
 		ctx, cancel := context.WithTimeout(run.ctx, relayTimeout)
 		defer cancel()
 		if run.send(ctx, r.asker, payload) != nil {

@@ -4,10 +4,47 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"sync"
 	"time"
 
 	"github.com/swim-go/swim"
 )
+
+// slots limits the work that is done for askers at the same time. An asker that
+// cannot be reached, or whose questions take long, holds its slots for seconds.
+// So it gets another one only while it leaves several free for each that it has.
+type slots struct {
+	mu   sync.Mutex
+	used int
+	held map[string]int // by asker
+}
+
+// spareSlots is that number. It gives a single asker maxServing slots.
+const spareSlots = maxSlots/maxServing - 1
+
+// take reports whether the asker gets a slot.
+func (s *slots) take(asker string) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if spareSlots*s.held[asker] >= maxSlots-s.used {
+		return false
+	}
+	if s.held == nil {
+		s.held = make(map[string]int)
+	}
+	s.used++
+	s.held[asker]++
+	return true
+}
+
+func (s *slots) free(asker string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.used--
+	if s.held[asker]--; s.held[asker] == 0 {
+		delete(s.held, asker)
+	}
+}
 
 // receiveQuestion handles a broadcast. It does not block, since it runs in the
 // goroutine of the delegate.
@@ -18,9 +55,14 @@ func (q *Queries) receiveQuestion(from swim.Member, payload []byte) {
 		q.counters.dropped.Add(1)
 		return
 	}
-	if question.has(run.node.Local()) {
-		q.take(run, from, &question)
+	if !question.has(run.node.Local()) {
+		return
 	}
+	if question.timeout -= run.node.Waited(); question.timeout <= 0 {
+		q.counters.dropped.Add(1)
+		return
+	}
+	q.take(run, from, &question)
 }
 
 // take starts the function for a question, or replies that there is none or
@@ -35,9 +77,7 @@ func (q *Queries) take(run *running, from swim.Member, question *question) {
 		q.sendPackets(run.ctx, run, &r, question.relays)
 		return
 	}
-	select {
-	case q.serving <- struct{}{}:
-	default:
+	if !q.serving.take(r.asker) {
 		q.counters.dropped.Add(1)
 		r.status = busy
 		q.sendPackets(run.ctx, run, &r, question.relays)
@@ -49,7 +89,7 @@ func (q *Queries) take(run *running, from swim.Member, question *question) {
 // serve calls the function and sends its answer. Meanwhile it acknowledges the
 // question.
 func (q *Queries) serve(run *running, from swim.Member, question *question, f Func, r reply) {
-	defer func() { <-q.serving }()
+	defer q.serving.free(r.asker)
 	ctx, cancel := context.WithTimeout(run.ctx, question.timeout)
 	defer cancel()
 	working, stop := context.WithCancel(ctx)

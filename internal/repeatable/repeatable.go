@@ -6,7 +6,7 @@
 // The seed of a test follows from its name and from the variable SWIM_SEED,
 // which selects other samples. The order of timers that are due together, and
 // of the cases of a select statement, remains the choice of the runtime. Code
-// above a node that uses math/rand, as queries do for relays, is not seeded.
+// above a node that uses math/rand is not seeded.
 package repeatable
 
 import (

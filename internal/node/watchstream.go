@@ -164,6 +164,9 @@ func (p *port) hold(watcher string, conn net.Conn) {
 // goodbye would be the end of this node.
 func (p *port) dismissWatcher(name string) { p.watchers.dismiss(name) }
 
+// dismissPresentWatchers says goodbye to the watchers, and accepts later ones.
+func (p *port) dismissPresentWatchers() { p.watchers.dismissPresent() }
+
 // dismissWatchers says goodbye to all watchers, also to later ones: this node
 // leaves, so the end of its process is no crash.
 func (p *port) dismissWatchers() { p.watchers.dismissAll() }
@@ -214,6 +217,14 @@ func (w *watchers) dismiss(name string) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if conn := w.byName[name]; conn != nil {
+		endHold(conn)
+	}
+}
+
+func (w *watchers) dismissPresent() {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	for _, conn := range w.byName {
 		endHold(conn)
 	}
 }

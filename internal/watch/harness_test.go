@@ -48,7 +48,7 @@ func (m *members) RoundTrip(name string) (smoothed, deviation time.Duration, ok 
 	return trip, 0, ok
 }
 
-func (m *members) PacketsBlocked() bool { return m.blocked }
+func (m *members) BlocksPackets(string) bool { return m.blocked }
 
 // bench drives one Machine, and plays the processes and hosts around it. All
 // responses take a millisecond.
@@ -60,6 +60,7 @@ type bench struct {
 	later   []event
 	log     []watch.Action // those that are no streams
 	dials   int
+	hang    time.Duration     // until a dial counts as Hung
 	ids     map[string]uint32 // of the open watches
 
 	// dial is the result of a stream to a member, and busy the time until it
@@ -166,7 +167,11 @@ func (b *bench) react() {
 			if result == watch.Greeted && a.Kind == watch.Dial {
 				b.ids[a.Name] = a.ID
 			}
-			b.after(trip, func() {
+			took := trip
+			if result == watch.Hung {
+				took += b.hang
+			}
+			b.after(took, func() {
 				b.m.Dialed(b.now, a.ID, result, epoch)
 				b.react()
 			})

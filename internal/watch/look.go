@@ -28,11 +28,12 @@ const (
 	// lonelySilence is the same for a node without any other member that could
 	// confirm its result.
 	lonelySilence = 700 * time.Millisecond
-	// dropTime is the time after which a FIN and dropped connections begin a
-	// suspicion. A process that ends drops some too.
+	// dropTime is the time after which a FIN and connections that are dropped
+	// or hang begin a suspicion. A process that ends drops some too.
 	dropTime = 750 * time.Millisecond
-	// lookTime is the maximum duration of a look. For as long as that again the
-	// result that a process has ended is kept for others that ask.
+	// lookTime is the maximum duration of a look, except for its last dial. For
+	// as long as that again the result that a process has ended is kept for
+	// others that ask.
 	lookTime = time.Second
 	// askAgain is the time for which the other watchers can confirm before this
 	// node asks askRandom random members, up to maxAsked times.
@@ -61,6 +62,7 @@ type look struct {
 	refused int           // connections in a row
 	since   time.Duration // of the first of them
 	dropped int           // connections that were accepted and then closed
+	hung    bool          // one was accepted and never greeted
 
 	confirmed bool // another member found the process gone
 	ask       time.Duration
@@ -83,6 +85,10 @@ const (
 // this node has found, the process can still respond.
 func (l *look) tries() bool { return l.state == looking || l.state == gone && l.fin }
 
+// awaitsDial reports whether the look lasts until its dial has a result. With a
+// long ProbeTimeout, a connection hangs for more than lookTime.
+func (l *look) awaitsDial() bool { return l.state == looking && l.fin && l.dial != 0 }
+
 // asker is a member that waits for the result of a look.
 type asker struct {
 	addr string
@@ -90,6 +96,9 @@ type asker struct {
 }
 
 func (l *look) deadline() time.Duration {
+	if l.awaitsDial() {
+		return l.next
+	}
 	if l.tries() {
 		return min(l.next, l.ask, l.began+lookTime)
 	}
@@ -154,7 +163,7 @@ func (m *Machine) advance(l *look) {
 		m.askOthers(l)
 		m.conclude(l)
 	}
-	if l.state <= gone && m.now >= l.began+lookTime {
+	if l.state <= gone && m.now >= l.began+lookTime && !l.awaitsDial() {
 		m.giveUp(l)
 	}
 }
@@ -163,7 +172,7 @@ func (m *Machine) advance(l *look) {
 // milliseconds after the FIN disappears in the dying socket, so there are several.
 func (m *Machine) try(l *look) {
 	m.send(l.addr, protocol.Ping, l.seq, l.name, 0)
-	if l.dial == 0 {
+	if l.dial == 0 && m.now < l.began+lookTime {
 		l.dial = m.next()
 		m.do(Greet, l.dial, l.name, l.addr, l.epoch)
 	}
@@ -187,6 +196,8 @@ func (m *Machine) lookDialed(l *look, result Result, epoch uint64) {
 		}
 		if result == Dropped {
 			l.dropped++
+		} else {
+			l.hung = true
 		}
 	case Refused:
 		l.count(m.now)
@@ -212,11 +223,13 @@ func (m *Machine) weigh(l *look) {
 	case l.refused >= refusals && m.now >= l.since+silence:
 		l.state = gone
 		l.ask = m.now + askAgain
-		m.tellAskers(l, protocol.Gone)
+		if !m.cfg.Members.BlocksPackets(l.name) {
+			m.tellAskers(l, protocol.Gone)
+		}
 		m.conclude(l)
 	case l.refused >= refusals:
 		l.next = min(l.next, l.since+silence)
-	case l.fin && l.dropped > 1 && m.now >= l.began+dropTime: // a proxy before a process that has ended
+	case l.fin && (l.hung || l.dropped > 1) && m.now >= l.began+dropTime: // a proxy before a process that has ended
 		m.suspect(l)
 		l.state = unclear
 	}
@@ -251,9 +264,12 @@ func (m *Machine) suspect(l *look) {
 }
 
 // hearsPackets reports whether the silence of a member means anything: packets
-// do not use the same way as streams, and it has responded to one.
+// do not use the same way as streams, it has responded to one during its last
+// watch, and no probe has found them blocked since. In a large cluster probes of
+// a member are minutes apart, so a member that gets no packets ends its watches.
 func (m *Machine) hearsPackets(name string) bool {
-	return !m.cfg.OneWay && !m.cfg.Members.PacketsBlocked() && m.roundTrip(name) > 0
+	unanswered := slices.ContainsFunc(m.targets, func(t *target) bool { return t.name == name && t.trip == 0 })
+	return !m.cfg.OneWay && !m.cfg.Members.BlocksPackets(name) && !unanswered && m.roundTrip(name) > 0
 }
 
 // roundTrip returns the round-trip time of packets to a member, or 0 if it has
@@ -318,7 +334,7 @@ func (m *Machine) receiveAck(from core.Path, msg *wire.Message) {
 		}
 	}
 	if t := m.targetOf(msg.Seq); t != nil && !from.Stream && msg.Sender.Name == t.name {
-		t.trip = max(m.now-t.opened, 1)
+		t.acked(m.now)
 	}
 }
 
@@ -369,7 +385,7 @@ func (m *Machine) receiveLook(from core.Path, msg *wire.Message) {
 			return
 		}
 		switch {
-		case l.state == gone || l.state == reported:
+		case (l.state == gone || l.state == reported) && !m.cfg.Members.BlocksPackets(l.name):
 			result = protocol.Gone
 		case l.state == looking && len(l.askers) < maxAskers:
 			l.askers = append(l.askers, asker{from.Addr, msg.Seq})

@@ -23,8 +23,8 @@ type Members interface {
 	// RoundTrip returns the round-trip time to a member, if it has responded to
 	// a packet of this node.
 	RoundTrip(name string) (smoothed, deviation time.Duration, ok bool)
-	// PacketsBlocked reports whether streams reach this node, but no packets.
-	PacketsBlocked() bool
+	// BlocksPackets reports whether streams reach a member, but no packets.
+	BlocksPackets(name string) bool
 }
 
 // Config configures a Machine.
@@ -181,7 +181,11 @@ func (m *Machine) Tick(now time.Duration) {
 		m.follow()
 	}
 	for _, t := range m.targets {
-		if m.now >= t.retry {
+		switch {
+		case m.now < t.retry:
+		case t.open:
+			m.ping(t)
+		default:
 			m.dial(t)
 		}
 	}

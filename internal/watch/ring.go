@@ -33,6 +33,10 @@ const (
 	// minLife is the minimum time between two watches of a member if they
 	// expire at once, as they do shortly before its certificate does.
 	minLife = 500 * time.Millisecond
+	// A watch begins with a ping. Until there is an ack, it is repeated after as
+	// long as the watch has been open, within these bounds.
+	minPingPause = time.Second
+	maxPingPause = time.Minute
 )
 
 // target is a member that this node watches.
@@ -42,8 +46,9 @@ type target struct {
 	id         uint32 // of the stream, or 0
 	open       bool
 	opened     time.Duration // when it last was
-	trip       time.Duration // round trip of a packet when it was opened, or 0
-	retry      time.Duration // when to dial, or noDeadline
+	pinged     time.Duration // when the last ping was sent
+	trip       time.Duration // round trip of a packet since it was opened, or 0
+	retry      time.Duration // when to dial, or to ping if it is open, or noDeadline
 	backOff    time.Duration
 }
 
@@ -139,6 +144,22 @@ func (m *Machine) dial(t *target) {
 	m.do(Dial, t.id, t.name, t.addr, t.epoch)
 }
 
+// ping finds out whether packets reach a member that is watched.
+func (m *Machine) ping(t *target) {
+	m.send(t.addr, protocol.Ping, t.id, t.name, 0)
+	t.pinged = m.now
+	if !m.cfg.OneWay {
+		t.retry = m.now + min(max(m.now-t.opened, minPingPause), maxPingPause)
+	}
+}
+
+// acked notes the response to a ping.
+func (t *target) acked(now time.Duration) {
+	if t.open {
+		t.trip, t.retry = max(now-t.pinged, 1), noDeadline
+	}
+}
+
 // end notes the end of the stream. One that was open for a while was no vain
 // attempt.
 func (t *target) end(now time.Duration) {
@@ -156,8 +177,8 @@ func (m *Machine) backOff(t *target) {
 func (m *Machine) targetDialed(t *target, result Result, epoch uint64) {
 	switch {
 	case result == Greeted && epoch == t.epoch:
-		t.open, t.opened = true, m.now
-		m.send(t.addr, protocol.Ping, t.id, t.name, 0)
+		t.open, t.opened, t.trip = true, m.now, 0
+		m.ping(t)
 	case result == Greeted: // another process, of which this node will hear
 		m.do(Close, t.id, "", "", 0)
 		m.backOff(t)

@@ -19,7 +19,7 @@ type situation struct {
 	found  uint32        // by the others
 
 	config  func(*watch.Config)
-	blocked bool // see Members.PacketsBlocked
+	blocked bool // see Members.BlocksPackets
 	mute    bool // it never responded to packets
 
 	want     watch.ActionKind // 0 for none
@@ -49,7 +49,7 @@ func TestSituations(t *testing.T) {
 		"pod deleted":                {end: watch.FIN, dial: first(watch.Refused, 2, watch.Silent), busy: dead, found: confirmed, want: watch.Crashed, from: 50, to: 60},
 		"killed, others know better": {end: watch.FIN, dial: refused, busy: dead, found: lives, want: watch.Probe, from: 2000, to: 2100},
 		"killed, others are silent":  {end: watch.FIN, dial: refused, busy: dead, want: watch.Suspect, from: 1000, to: 1000},
-		"restarts slowly":            {end: watch.FIN, dial: first(watch.Refused, 70, watch.Hung), busy: dead},
+		"restarts slowly":            {end: watch.FIN, dial: first(watch.Refused, 70, watch.Hung), busy: dead, want: watch.Suspect, from: 750, to: 810},
 		"restarted at once":          {end: watch.FIN, dial: first(watch.Refused, 10, watch.Greeted), epoch: 2, busy: dead, found: confirmed},
 		"restarted before the FIN":   {end: watch.FIN, dial: always(watch.Greeted), epoch: 2, busy: dead, found: confirmed},
 		"leaves":                     {end: watch.Goodbye, dial: refused, busy: dead, found: confirmed, want: watch.Probe, from: 2000, to: 2100},
@@ -58,7 +58,10 @@ func TestSituations(t *testing.T) {
 		"firewall rejects all":                    {end: watch.Reset, dial: refused, busy: dead, found: confirmed, want: watch.Probe, from: 50, to: 60},
 		"no descriptors here":                     {end: watch.FIN, dial: always(watch.Unable), busy: dead, found: confirmed},
 		"accept queue full":                       {end: watch.FIN, dial: always(watch.Silent), busy: dead, found: confirmed},
-		"no descriptors there":                    {end: watch.FIN, dial: always(watch.Hung), busy: dead, found: confirmed},
+		"no descriptors there":                    {end: watch.FIN, dial: always(watch.Hung), found: confirmed},
+		"proxy holds streams of a dead process":   {end: watch.FIN, dial: always(watch.Hung), busy: dead, found: confirmed, want: watch.Suspect, from: 750, to: 810},
+		"proxy holds streams, process busy":       {end: watch.FIN, dial: always(watch.Hung), busy: 700 * time.Millisecond},
+		"reset, then streams hang":                {end: watch.Reset, dial: always(watch.Hung), busy: dead, found: confirmed},
 		"proxy closes the stream":                 {end: watch.FIN, dial: always(watch.Greeted), found: confirmed},
 		"proxy before a dead process":             {end: watch.FIN, dial: always(watch.Dropped), busy: dead, found: confirmed, want: watch.Suspect, from: 750, to: 810},
 		"proxy killed":                            {end: watch.FIN, dial: refused, found: confirmed},

@@ -1,7 +1,6 @@
 package core
 
 import (
-	"cmp"
 	"time"
 
 	"github.com/swim-go/swim/internal/protocol"
@@ -406,7 +405,10 @@ func (m *Machine) checkTime(ref wire.Ref, u *wire.Update) (wait time.Duration, p
 	case u.Cause != 0 && (s == nil || m.now-s.began < m.ProbeTimeout):
 		return m.directTimeout(ref) + m.relayTimeout(), true
 	}
-	trip := cmp.Or(time.Duration(r.roundTrip)*time.Microsecond, m.hearsay.roundTrip)
+	trip := m.hearsay.roundTrip
+	if r.roundTrip != 0 {
+		trip = time.Duration(r.roundTrip) * time.Microsecond
+	}
 	return min(max(checkTrips*trip, m.ProbeTimeout/checkShare), m.ProbeTimeout), false
 }
 

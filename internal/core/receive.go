@@ -1,7 +1,7 @@
 package core
 
 import (
-	"bytes"
+	"slices"
 	"strings"
 
 	"github.com/swim-go/swim/internal/protocol"
@@ -132,7 +132,7 @@ func (m *Machine) receivePing(from Path, msg *wire.Message) {
 		}
 		m.antiEntropy.addNewer(ack, msg.Updates)
 	}
-	if bytes.Equal(msg.Payload, passCall) && !m.in.newcomer {
+	if slices.Equal(msg.Payload, passCall) && !m.in.newcomer {
 		m.wantRollCall()
 	}
 	m.messages.addAckPayload(ack, from)

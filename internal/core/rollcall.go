@@ -60,9 +60,11 @@ const (
 	// calmPeriods is the time in which two probes have to be answered. One of
 	// them went to the neighbour.
 	calmPeriods = 3
-	// stalePeriods is the longest pause after which earlier answers still count.
-	stalePeriods = 5
 )
+
+// StalePeriods is the longest pause of this process, in periods, after which
+// earlier answers still count.
+const StalePeriods = 5
 
 // passCall is the payload of a ping whose receiver has to call the roll.
 var passCall = []byte{1}
@@ -126,7 +128,7 @@ func (m *Machine) callAfterPause(pause time.Duration) {
 	for _, k := range c.calls {
 		m.doubt(k.ref)
 	}
-	stale := pause > stalePeriods*m.ProbeInterval
+	stale := pause > StalePeriods*m.ProbeInterval
 	if stale {
 		m.doubtAll()
 	}

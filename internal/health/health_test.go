@@ -72,7 +72,7 @@ func TestMuteNodeIsStuckOnlyIfItHearsNothing(t *testing.T) {
 				h.NoteMessage(1, false)
 			}
 		}
-		if h.StuckSince(11*s) == hears || h.Ignored() != 0 {
+		if h.StuckSince(11*s) == hears || h.Unanswered()-h.Ignored() != 2*s {
 			t.Errorf("hears=%v: stuck=%v, unanswered for %v", hears, h.StuckSince(11*s), h.Ignored())
 		}
 	}

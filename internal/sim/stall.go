@@ -66,6 +66,7 @@ func (s *Sim) Release(n *Node) {
 			pause := s.now - max(due, n.stalledAt)
 			n.slept += pause
 			n.M.Resumed(n.clock(s.now), pause)
+			s.settle(n)
 			if n.B != nil {
 				n.B.Paused(pause)
 			}

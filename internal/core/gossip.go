@@ -10,6 +10,10 @@ import (
 
 // gossip spreads updates (SWIM 4.1): in the packets of probes, and in rounds of
 // its own while updates wait. The Disseminator holds them.
+//
+// Rounds are a GossipInterval apart, so that updates share packets. They are
+// quick when waiting would save little: while updates are rare, which makes
+// them news, and while packets are full.
 type gossip struct {
 	*env
 	table    *table
@@ -19,11 +23,12 @@ type gossip struct {
 
 	next  time.Duration // time of the next round
 	last  time.Duration // time of the last one
-	paid  time.Duration // the time until which saved rounds are used up
-	quick int           // the number of quick rounds to come
-	// full is the minimum time until the next round if the last one left out
-	// updates that found no space, and otherwise 0.
-	full time.Duration
+	soon  time.Duration // earliest time of a quick one
+	quick int           // the number of quick rounds that news has left
+
+	updates load // of all updates
+	ends    load // of those that hurry is called for
+
 	// restAt is the time at which the memory for a burst of news is freed.
 	restAt time.Duration
 }
@@ -36,7 +41,11 @@ type gossipDetector interface {
 }
 
 func newGossip(e *env, t *table, out *outbox, h *health.Local, d gossipDetector) gossip {
-	return gossip{env: e, table: t, out: out, health: h, detector: d, next: noDeadline, last: e.now - e.GossipInterval}
+	return gossip{
+		env: e, table: t, out: out, health: h, detector: d,
+		next: noDeadline, last: e.now - e.GossipInterval, soon: e.now,
+		updates: load{until: e.now}, ends: load{until: e.now},
+	}
 }
 
 func (g *gossip) deadline() time.Duration { return g.next }
@@ -54,9 +63,9 @@ func (g *gossip) piggyback(msg *wire.Message) {
 // λ·⌈log10(n+1)⌉, so that it reaches all members with high probability (SWIM
 // 4.1). Below 100 members it is one logarithm more: with 6 transmissions and 64
 // members, one update in seven misses a member, and with 9, one in a hundred.
-// Each miss costs seconds and a comparison of member lists. In quick rounds, it
-// is one more again: with 9 transmissions, one crash in forty among 128 members
-// would be known to all but one within 0.1 s, and to that one after ten.
+// Each miss costs seconds and a comparison of member lists. For news, it is one
+// more again: with 9 transmissions, one update in forty among 128 members would
+// be known to all but one within 0.1 s, and to that one after ten.
 func (g *gossip) transmitLimit() int {
 	rounds := ceilLog10(uint64(g.table.live) + 1)
 	if rounds <= 2 {
@@ -69,32 +78,40 @@ func (g *gossip) transmitLimit() int {
 }
 
 const (
-	// savedRounds is the number of gossip rounds that a node can save up in a
-	// quiet time. With them, it passes on that a member is gone in a few quick
-	// rounds. Other updates wait for each other, because they need fewer
-	// packets together.
-	savedRounds = 9
-	// quickRounds is the number of quick rounds in a GossipInterval.
+	// quickRounds is the maximum number of rounds in a GossipInterval, and
+	// of quick rounds for one update.
 	quickRounds = 10
-	// maxGossipRate is the maximum number of bytes per second that a node
-	// gossips while more updates wait than the packets of a round hold. Then
-	// waiting for the next interval saves no packet.
+	// maxGossipRate is the maximum number of bytes per second in quick
+	// rounds.
 	maxGossipRate = 128 << 10
+
+	// newsWindow is the number of GossipIntervals over which a load is
+	// measured: 2.4 s by default.
+	newsWindow = 12
+	// maxNews is the maximum number of updates in that time that are news.
+	// More are a storm.
+	maxNews = 8
+	// maxEnds is the same for hurry. Their rounds are about as many as the
+	// window has anyway.
+	maxEnds = 2
 )
+
+// load tells news from a storm. It is a leaky bucket that also counts updates
+// above its limit. Otherwise a storm would get quick rounds whenever the bucket
+// has space, and cost more than at the steady pace.
+type load struct {
+	until time.Duration // the time at which the bucket is empty
+}
+
+// add counts an update, and reports whether the rate is within limit updates
+// for each window. A storm is forgotten within a window after its end.
+func (l *load) add(now, window time.Duration, limit int) bool {
+	l.until = min(max(l.until, now)+window/time.Duration(limit), now+window+window/2)
+	return l.until <= now+window
+}
 
 // restAfter is the time without news after which restAt comes.
 const restAfter = 10 * time.Second
-
-// earliest returns the earliest time of the next round of gossip.
-func (g *gossip) earliest() time.Duration {
-	if g.full > 0 {
-		return max(g.now, g.last+min(g.full, g.GossipInterval))
-	}
-	if g.quick > 0 {
-		return max(g.now, g.last+g.GossipInterval/quickRounds, g.paid)
-	}
-	return max(g.now, g.last+g.GossipInterval)
-}
 
 // disseminate queues an update for gossip. The first one after a quiet time is
 // sent at once. Waiting for the next interval would delay it by half an
@@ -106,26 +123,39 @@ func (g *gossip) disseminate(u wire.Update) {
 	}
 	g.cfg.Disseminator.Add(u)
 	g.restAt = noDeadline
-	if g.next == noDeadline {
-		g.schedule()
+	if !g.hasRounds() {
+		return
+	}
+	g.next = min(g.next, max(g.now, g.last+g.GossipInterval))
+	if g.updates.add(g.now, g.window(), maxNews) && !g.steady() {
+		g.startQuickRounds()
 	}
 }
 
-// hurry starts quick rounds for the update that was queued last: as many as it
-// takes to send it as often as it should be. It is for the end of a process and
-// for departures. A failure that took a suspicion of seconds gains nothing from
-// them, and costs fewer packets together with others.
+// hurry makes the update that was queued last news also in a storm of others,
+// and on a steady node. It is for the end of a process and for departures:
+// until members know of those, their requests fail.
 func (g *gossip) hurry() {
-	g.quick = max(g.quick, 1) // transmitLimit depends on it
-	g.quick = min(1+g.transmitLimit()/max(g.GossipFanout, 1), savedRounds)
-	g.schedule()
-}
-
-func (g *gossip) schedule() {
-	if g.GossipInterval > 0 && g.GossipFanout > 0 {
-		g.next = g.earliest()
+	if g.hasRounds() && g.ends.add(g.now, g.window(), maxEnds) {
+		g.startQuickRounds()
 	}
 }
+
+// startQuickRounds starts as many quick rounds as it takes to send a new update
+// as often as it should be.
+func (g *gossip) startQuickRounds() {
+	g.quick = 1 // transmitLimit depends on it
+	g.quick = min(1+g.transmitLimit()/g.GossipFanout, quickRounds)
+	g.next = min(g.next, max(g.now, g.soon))
+}
+
+func (g *gossip) hasRounds() bool { return g.GossipInterval > 0 && g.GossipFanout > 0 }
+
+func (g *gossip) window() time.Duration { return newsWindow * g.GossipInterval }
+
+// steady reports whether this node keeps to the interval. More packets would
+// make a congestion worse.
+func (g *gossip) steady() bool { return g.SteadyGossip || g.health.Congested() }
 
 // tick sends the waiting updates to a few members. It stops when there are
 // none.
@@ -142,9 +172,18 @@ func (g *gossip) tick() {
 		g.quick, g.restAt = 0, g.now+restAfter
 		return
 	}
-	g.last, g.full = g.now, 0
-	g.paid = min(max(g.paid, g.now-savedRounds*g.GossipInterval), g.now) + g.GossipInterval
-	bytes, full := 0, true
+	bytes, full := g.sendRound()
+	pause := g.health.Scale(max(g.GossipInterval/quickRounds, time.Duration(bytes)*time.Second/maxGossipRate))
+	g.last, g.soon, g.next = g.now, g.now+min(pause, g.GossipInterval), g.now+g.GossipInterval
+	if g.quick = max(g.quick-1, 0); g.quick > 0 || full && !g.steady() {
+		g.next = g.soon
+	}
+}
+
+// sendRound returns the number of bytes in the packets of a round, and whether
+// all of them left out updates that found no space.
+func (g *gossip) sendRound() (bytes int, full bool) {
+	full, streams := true, false
 	for _, ref := range g.detector.pick(g.GossipFanout, wire.ForGossip, wire.Self) {
 		waiting := g.cfg.Disseminator.Len()
 		if waiting == 0 {
@@ -152,7 +191,7 @@ func (g *gossip) tick() {
 		}
 		if g.detector.blocksPackets(ref) && !g.FewStreams {
 			g.piggyback(g.detector.pingStream(ref, g.nextSeq()))
-			full = false // streams cost more, and hold more
+			streams = true
 			continue
 		}
 		msg := g.out.newPacketFor(ref, protocol.Gossip)
@@ -164,9 +203,8 @@ func (g *gossip) tick() {
 		bytes += size
 		full = full && len(msg.Updates) < waiting && size > g.cfg.PacketBytes/2
 	}
-	if full && bytes > 0 && !g.health.Congested() && !g.SteadyGossip { // a slow node, or one in a busy network, sends less
-		g.full = g.health.Scale(max(g.GossipInterval/quickRounds, time.Duration(bytes)*time.Second/maxGossipRate))
+	if streams { // they cost more than packets, so fewer updates are news
+		g.updates.add(g.now, g.window(), maxNews)
 	}
-	g.quick = max(g.quick-1, 0)
-	g.next = g.earliest()
+	return bytes, full && bytes > 0 && !streams
 }

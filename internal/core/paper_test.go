@@ -182,7 +182,7 @@ func TestPaper41PiggybackOnEverything(t *testing.T) {
 
 // SWIM 4.1: each update is sent λ·log n times. The logarithm is that to the
 // base of 10 of n+1, rounded up, and λ is RetransmitMult. Below 100 members it
-// is one more.
+// is one more. News is sent more often, which SteadyGossip turns off.
 func TestPaper41TransmitLimit(t *testing.T) {
 	effort.Long(t)
 	for _, test := range []struct {
@@ -200,7 +200,7 @@ func TestPaper41TransmitLimit(t *testing.T) {
 		{128, 2, 6},
 	} {
 		b := newBench(t, func(c *core.Config) {
-			c.RetransmitMult, c.ProbeInterval = test.lambda, time.Hour
+			c.RetransmitMult, c.ProbeInterval, c.SteadyGossip = test.lambda, time.Hour, true
 		})
 		for i := 1; i < test.n; i++ {
 			b.meet(fmt.Sprint("m", i))

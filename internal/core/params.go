@@ -73,7 +73,8 @@ type Rules struct {
 	// FewStreams keeps gossip and address checks in packets, also if those are
 	// blocked: a ping over a stream has no space for updates.
 	FewStreams bool
-	// SteadyGossip keeps the interval of gossip, also while packets are full.
+	// SteadyGossip keeps the interval of gossip, also for news and while packets
+	// are full. Only the end of a member gets quick rounds.
 	SteadyGossip bool
 	// OneWayGossip does not respond to gossip to tell its sender that it is
 	// accused. Each update of a packet is a message, and would get a response.

@@ -55,7 +55,7 @@ var experiments = []experiment{
 	{"variants", true, 8 * time.Second, 5 * time.Minute, variants},
 	{"storm", true, 8 * time.Second, 5 * time.Minute, storm},
 	{"kill", true, 20 * time.Second, 11 * time.Minute, kill},
-	{"news", true, 8 * time.Second, 4 * time.Minute, news},
+	{"news", true, 10 * time.Second, 5 * time.Minute, news},
 	{"largest", true, 8 * time.Second, 15 * time.Minute, largest},
 }
 

@@ -20,12 +20,14 @@ const (
 	newsBytes    = 200 // of metadata and of a broadcast
 )
 
-// news measures the time until changes of metadata and broadcasts are known.
+// news measures the time until changes of metadata, broadcasts and joins are
+// known.
 func news(ctx context.Context, b *bench) error {
 	times := pick(b, 2, 20)
 	b.Title("Until news is known")
 	b.Note("Metadata and broadcasts of %d bytes, %d times each, one after the other, from random nodes of a cluster over sockets. The figures are over all other nodes and all", newsBytes, times)
 	b.Note("times; news that takes longer than %v counts as missing. memberlist does not pass broadcasts on, so its Delegate here does, as programs that use it have to.", newsPatience)
+	b.Note("Then %d more nodes join, each through a random one. The figures are over the first n nodes, from the call of Join. Before each piece of news is a pause of up to 1s.", times/2)
 	var errs []error
 	for n := range progress.Parts(b.Progress, pick(b, []int{8}, []int{32, 128}), nil) {
 		errs = append(errs, b.inTurn(ctx, libraries(), func(l peer.Library) error {
@@ -35,7 +37,7 @@ func news(ctx context.Context, b *bench) error {
 	return errors.Join(errs...)
 }
 
-// tell measures both kinds of news in one cluster.
+// tell measures all kinds of news in one cluster.
 func (b *bench) tell(ctx context.Context, l peer.Library, n, times int) error {
 	network := peer.Loopback()
 	b.begin(ctx, l, network, n)
@@ -48,15 +50,18 @@ func (b *bench) tell(ctx context.Context, l peer.Library, n, times int) error {
 		return err
 	}
 	for _, kind := range []struct {
-		name string
-		send func(ctx context.Context, from int, text string) (peer.Answer, error)
+		name  string
+		times int
+		send  func(ctx context.Context, from int, text string) (peer.Answer, error)
 	}{
-		{"metadata", c.Update},
-		{"broadcast", c.Broadcast},
+		{"metadata", times, c.Update},
+		{"broadcast", times, c.Broadcast},
+		// Last and fewer, since the cluster grows.
+		{"join", times / 2, func(ctx context.Context, through int, _ string) (peer.Answer, error) { return c.Grow(ctx, through) }},
 	} {
 		var took []time.Duration
 		missing := 0
-		for i := range times {
+		for i := range kind.times {
 			if err := b.sometime(ctx, 0); err != nil {
 				return err
 			}

@@ -56,6 +56,19 @@ func (c *Cluster) Broadcast(ctx context.Context, subject int, payload string) (A
 		func() error { return c.Nodes[subject].Broadcast(ctx, []byte(payload)) })
 }
 
+// Grow starts one more node, lets it join through one of Nodes, and waits for all
+// of those as Kill does. The new node runs until Close, but is not one of Nodes.
+func (c *Cluster) Grow(ctx context.Context, through int) (Answer, error) {
+	joined := name(len(c.Nodes) + len(c.newcomers))
+	n, err := c.library.Start(ctx, joined, c.network, func(Event) {})
+	if err != nil {
+		return Answer{}, err
+	}
+	c.newcomers = append(c.newcomers, n)
+	return c.ask(ctx, -1, func(e *Event) bool { return e.Kind == Joined && e.Subject == joined },
+		func() error { return n.Join(ctx, c.Nodes[through].Addr()) })
+}
+
 // ask calls do and waits until it has returned and the others have noticed the
 // change.
 func (c *Cluster) ask(ctx context.Context, subject int, saw func(*Event) bool, do func() error) (Answer, error) {

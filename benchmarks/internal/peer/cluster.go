@@ -3,6 +3,7 @@ package peer
 import (
 	"context"
 	"fmt"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -14,6 +15,9 @@ type Cluster struct {
 	// Nodes are all that were started, including those that were killed since.
 	Nodes   []Node
 	library Library
+	network *Network
+	// newcomers are the nodes of Grow. Their events are ignored.
+	newcomers []Node
 
 	index    map[string]int // by name; read-only once nodes run
 	live     []atomic.Int32 // the number of others that each node sees
@@ -28,7 +32,7 @@ type Cluster struct {
 // Start starts n nodes that do not know each other.
 func Start(ctx context.Context, l Library, network *Network, n int) (*Cluster, error) {
 	c := &Cluster{
-		library: l, index: make(map[string]int, n), changed: make(chan struct{}, 1),
+		library: l, network: network, index: make(map[string]int, n), changed: make(chan struct{}, 1),
 		live: make([]atomic.Int32, n), gone: make([]atomic.Bool, n),
 	}
 	for i := range n {
@@ -51,7 +55,7 @@ func name(i int) string { return fmt.Sprintf("node%04d", i) }
 func (c *Cluster) Close() {
 	c.closing.Store(true) // events about closing nodes do not count
 	var ending sync.WaitGroup
-	for _, n := range c.Nodes {
+	for _, n := range slices.Concat(c.Nodes, c.newcomers) {
 		ending.Go(func() { _ = n.Kill() })
 	}
 	ending.Wait()
@@ -70,9 +74,8 @@ func (c *Cluster) watch(at int, e *Event) {
 	if c.closing.Load() || c.gone[at].Load() {
 		return // timers of a killed node may still fire
 	}
-	if e.Kind != Heard {
-		subject, known := c.index[e.Subject]
-		if !known || subject == at {
+	if subject, known := c.index[e.Subject]; known {
+		if subject == at {
 			return
 		}
 		c.count(at, subject, e.Kind)

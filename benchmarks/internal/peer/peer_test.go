@@ -70,6 +70,9 @@ func TestLibrariesTellNews(t *testing.T) {
 					t.Errorf("%s: %+v, %v", what, a, err)
 				}
 			}
+			if a, err := c.Grow(ctx, 3); err != nil || a.Missing != 0 || len(a.Took) != n || c.Complete() != n {
+				t.Errorf("join: %+v, %v; %d nodes see all", a, err, c.Complete())
+			}
 			after := c.Usage()
 			spent := after.Since(&before)
 			if spent.Packets == 0 || spent.Bytes < 10*spent.Packets || spent.Mallocs == 0 {

@@ -103,6 +103,7 @@ func (b *bench) rest(ctx context.Context, l peer.Library, network *peer.Network,
 	add, nodes := b.figures.of(setting(l, network, n)), float64(n)
 	each := spent.Elapsed.Seconds() * nodes
 	add("CPU per node", spent.CPU.Seconds()*1000/each, "ms/s")
+	add("wake-ups of threads per node", float64(spent.Wakeups)/each, "/s")
 	add("garbage per node", float64(spent.Garbage)/each/1024, "KiB/s")
 	add("allocations per node", float64(spent.Mallocs)/each, "/s")
 	add("packets per node", float64(spent.Packets)/each, "/s")

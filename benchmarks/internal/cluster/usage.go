@@ -62,6 +62,14 @@ func CPU() time.Duration {
 	return time.Duration(ru.Utime.Nano() + ru.Stime.Nano())
 }
 
+// Wakeups returns the number of times that a thread of the process has waited.
+// Other processes change it less than they change the CPU time.
+func Wakeups() uint64 {
+	var ru syscall.Rusage
+	_ = syscall.Getrusage(syscall.RUSAGE_SELF, &ru) // as in CPU
+	return uint64(ru.Nvcsw)
+}
+
 // HeapBytes returns the size of the heap after a garbage collection.
 func HeapBytes() uint64 {
 	runtime.GC()

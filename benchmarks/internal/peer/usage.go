@@ -14,6 +14,7 @@ import (
 type Usage struct {
 	At       time.Time
 	CPU      time.Duration
+	Wakeups  uint64 // of threads
 	Garbage  uint64 // bytes allocated, in all
 	Mallocs  uint64
 	Counts   Counts
@@ -26,7 +27,7 @@ func (c *Cluster) Usage() Usage {
 	var mem runtime.MemStats
 	runtime.ReadMemStats(&mem)
 	return Usage{
-		At: time.Now(), CPU: cluster.CPU(), Garbage: mem.TotalAlloc, Mallocs: mem.Mallocs,
+		At: time.Now(), CPU: cluster.CPU(), Wakeups: cluster.Wakeups(), Garbage: mem.TotalAlloc, Mallocs: mem.Mallocs,
 		Counts: counts, Failures: c.Failures(),
 	}
 }
@@ -35,6 +36,7 @@ func (c *Cluster) Usage() Usage {
 type Spent struct {
 	Elapsed        time.Duration
 	CPU            time.Duration
+	Wakeups        uint64
 	Garbage        uint64
 	Mallocs        uint64
 	Packets, Bytes uint64
@@ -45,7 +47,7 @@ type Spent struct {
 // Since returns the difference between before and u.
 func (u *Usage) Since(before *Usage) Spent {
 	return Spent{
-		Elapsed: u.At.Sub(before.At), CPU: u.CPU - before.CPU,
+		Elapsed: u.At.Sub(before.At), CPU: u.CPU - before.CPU, Wakeups: u.Wakeups - before.Wakeups,
 		Garbage: u.Garbage - before.Garbage, Mallocs: u.Mallocs - before.Mallocs,
 		Packets: u.Counts.Packets - before.Counts.Packets, Bytes: u.Counts.Bytes - before.Counts.Bytes,
 		Suspicions: u.Counts.Suspicions - before.Counts.Suspicions, Failures: u.Failures - before.Failures,

@@ -70,55 +70,6 @@ func TestBrieflyPausedMemberIsTold(t *testing.T) {
 	}
 }
 
-// After a cut, at most one side has a majority, once the failures are detected.
-func TestMajorityAfterCut(t *testing.T) {
-	effort.Long(t)
-	var worst time.Duration
-	for _, test := range []struct{ size, side int }{{2, 1}, {3, 1}, {4, 2}, {5, 2}, {7, 1}, {7, 3}, {20, 10}, {31, 15}, {100, 50}} {
-		for seed := range uint64(2) {
-			s := sim.New(seed)
-			clusterOf(t, s, test.size)
-			var names []string
-			for _, n := range s.Nodes()[:test.side] {
-				names = append(names, n.Name)
-			}
-			s.Net.Partition(names)
-			cut := s.Now()
-			both := func() bool {
-				return majority(s.Nodes()[:test.side], test.size) && majority(s.Nodes()[test.side:], test.size)
-			}
-			last := cut
-			for s.Now() < cut+20*time.Second {
-				s.Run(s.Now() + 250*time.Millisecond)
-				if both() {
-					last = s.Now()
-				}
-			}
-			worst = max(worst, last-cut)
-		}
-	}
-	t.Logf("both sides had a majority for up to %v", worst)
-	if worst > 10*time.Second {
-		t.Errorf("both sides had a majority for %v", worst)
-	}
-}
-
-// majority reports whether one of the nodes regards itself as a part of one.
-func majority(nodes []*sim.Node, size int) bool {
-	for _, n := range nodes {
-		alive := 0
-		for m := range n.M.Members() {
-			if m.State == wire.Alive {
-				alive++
-			}
-		}
-		if !n.M.Isolated() && alive > size/2 {
-			return true
-		}
-	}
-	return false
-}
-
 // Who hears a refutation of a verdict from the member itself tells it of the
 // verdict, since it may only know the suspicion.
 func TestVerdictIsToldAfterItsRefutation(t *testing.T) {

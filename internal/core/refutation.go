@@ -13,8 +13,8 @@ import (
 // refutation answers the question: may this node say that it lives? It owns the
 // local member's identity and incarnation. Usually it refutes an accusation at
 // once. It waits if this node is declared failed again and again
-// (probation.go), or is not reached at the address that it announces
-// (reach.go).
+// (probation.go), is not reached at the address that it announces (reach.go), or
+// has been replaced by another process (conflict.go).
 type refutation struct {
 	*env
 	table    *table
@@ -26,6 +26,7 @@ type refutation struct {
 	told      told
 	verdict   verdict
 	conflict  conflict
+	successor successor
 	probation probation
 	reach     reach
 	withheld  bool // a change of the local member is not gossiped yet
@@ -42,11 +43,14 @@ type told struct {
 func (r *refutation) begin() { r.told = told{} }
 
 func (r *refutation) tick() {
+	r.reclaimName()
 	r.endProbation()
 	r.advanceCheck()
 }
 
-func (r *refutation) deadline() time.Duration { return min(r.probation.deadline(), r.reach.deadline()) }
+func (r *refutation) deadline() time.Duration {
+	return min(r.probation.deadline(), r.reach.deadline(), r.successor.deadline())
+}
 
 // claim returns the update with which this node describes itself.
 func (r *refutation) claim() wire.Update {
@@ -71,6 +75,7 @@ func (r *refutation) applyClaim(u *wire.Update) {
 	r.told.anything = true
 	self := r.table.member(wire.Self)
 	r.noteVerdict(u)
+	r.conflict.listed = r.conflict.listed || u.Epoch == self.Epoch
 	if self.State == wire.Left || !wire.Supersedes(&u.Member, &self) {
 		r.stats.ClaimsStale++
 		// The sender has missed the refutation, and gossip may no
@@ -81,18 +86,13 @@ func (r *refutation) applyClaim(u *wire.Update) {
 		return
 	}
 	r.told.accused = u.State == wire.Suspect || u.State == wire.Failed
-	elsewhere := protocol.Live(u.State) && u.Addr != self.Addr
 	switch {
-	case elsewhere && (u.Epoch > self.Epoch || u.State == wire.Alive):
-		// Another process has the local name at another address.
-		// Refuting its updates would increase both incarnations without
-		// end.
-		r.reportConflict(strings.Clone(u.Addr), u.Epoch)
 	case u.Epoch > self.Epoch:
-		// No live process has that epoch. It is one of this member from
-		// before the clock was set back, or it is forged.
-		r.startEpoch(u.Epoch + 1)
-		r.refute(self)
+		r.applyLaterEpoch(u)
+	case u.State == wire.Alive && u.Addr != self.Addr:
+		// Another process has the local name and epoch. Refuting its updates
+		// would increase both incarnations without end.
+		r.reportConflict(strings.Clone(u.Addr), u.Epoch)
 	case r.reach.unreached:
 		r.withholdRefutation(u)
 	case r.told.accused && r.reach.check.awaitsStream():
@@ -155,37 +155,12 @@ func (r *refutation) startEpoch(epoch uint64) {
 }
 
 // renew announces the next epoch.
-func (r *refutation) renew() {
+func (r *refutation) renew() { r.announceEpoch(r.table.epoch() + 1) }
+
+// announceEpoch starts and announces an epoch, unless this node has left.
+func (r *refutation) announceEpoch(epoch uint64) {
 	if before := r.table.member(wire.Self); before.State != wire.Left {
-		r.startEpoch(before.Epoch + 1)
+		r.startEpoch(epoch)
 		r.refute(before)
-	}
-}
-
-// conflict describes the other processes with the local name.
-type conflict struct {
-	epoch  uint64        // of the last reported process
-	nextAt time.Duration // the earliest time for another report
-}
-
-// reportConflict reports another process with the local name, once for each
-// epoch. It also sends an update to that process, so that its user gets the
-// report too.
-func (r *refutation) reportConflict(addr string, epoch uint64) {
-	r.stats.Conflicts++
-	if r.conflict.epoch == epoch {
-		return // otherwise the two processes would respond to each other without end
-	}
-	if r.now < r.conflict.nextAt {
-		return // limits the packets that forged updates with ever new epochs can cause
-	}
-	r.conflict.nextAt = r.now + r.ProbeInterval
-	r.conflict.epoch = epoch
-	r.out.event(Event{
-		Kind: Conflicted, Before: r.table.member(wire.Self),
-		After: wire.Member{Name: r.cfg.Name, Addr: addr, Epoch: epoch, State: wire.Alive},
-	})
-	if addr != "" {
-		r.out.addUpdate(r.out.newPacket(addr, protocol.Gossip), r.claim())
 	}
 }

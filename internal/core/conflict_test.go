@@ -1,0 +1,80 @@
+package core_test
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/protocol"
+	"github.com/swim-go/swim/internal/sim"
+	"github.com/swim-go/swim/wire"
+)
+
+// No process refutes for a forged epoch, so the member takes its name back.
+func TestReturnFromAForgedEpoch(t *testing.T) {
+	for _, n := range []int{2, 3, 16} {
+		for state := wire.Alive; state <= wire.Left; state++ {
+			t.Run(fmt.Sprint(state, " among ", n), func(t *testing.T) {
+				s := sim.New(1)
+				clusterOf(t, s, n)
+				s.Run(s.Now() + 10*time.Second)
+				victim := s.Node("n1").M
+				forged := wire.Update{Member: victim.Local()}
+				forged.State, forged.Epoch = state, forged.Epoch+1<<50
+				s.Inject(s.Node("n0"), core.Path{Addr: addr("forger")}, &wire.Message{
+					Kind: protocol.Gossip, Sender: wire.Sender{Name: "forger", Epoch: 1}, Updates: []wire.Update{forged},
+				})
+				if !s.RunUntil(s.Now()+15*time.Second, func() bool {
+					return victim.Local().Epoch > forged.Epoch && sim.Disagreement(s) == ""
+				}) {
+					t.Errorf("not back after 15 s: %s", sim.Disagreement(s))
+				}
+			})
+		}
+	}
+}
+
+// later returns an update about the local member with another epoch.
+func later(epoch uint64, incarnation uint32, s wire.State) wire.Update {
+	u := claim("self", incarnation, s, "")
+	u.Epoch = epoch
+	return u
+}
+
+// yielding returns a Machine that has just heard of a successor with epoch 9.
+func yielding(t *testing.T) *bench {
+	b := newBench(t, noProbes)
+	b.meet("b", "c")
+	b.gossip("b", later(1, 0, wire.Alive), later(9, 0, wire.Alive))
+	return b
+}
+
+func TestYieldingLastsWhileTheSuccessorRefutes(t *testing.T) {
+	b := yielding(t)
+	period := core.LAN().ProbeInterval
+	b.gossip("b", later(5, 0, wire.Failed)) // a process between the two
+	b.gossip("b", later(9, 0, wire.Failed))
+	b.until(b.now + period/2)
+	b.gossip("b", later(9, 1, wire.Alive))
+	b.gossip("c", later(9, 0, wire.Failed))
+	b.until(b.now + 10*period)
+	if epoch := b.m.Local().Epoch; epoch != 1 {
+		t.Fatalf("epoch %d beside a successor that lives", epoch)
+	}
+	b.gossip("b", later(9, 1, wire.Suspect))
+	b.until(b.now + 10*period)
+	if epoch := b.m.Local().Epoch; epoch <= 9 {
+		t.Errorf("epoch %d after a suspicion without a refutation", epoch)
+	}
+}
+
+// If the members have forgotten the successor, they may list this process again.
+func TestYieldingEndsWithoutNewsOfTheSuccessor(t *testing.T) {
+	b := yielding(t)
+	b.until(b.now + time.Hour)
+	b.receive("b", wire.Message{Kind: protocol.Ping, Seq: 1, Target: "self"})
+	if epoch := b.only(protocol.Ack).Msg.Sender.Epoch; epoch != 1 {
+		t.Errorf("the ack has epoch %d, want 1", epoch)
+	}
+}

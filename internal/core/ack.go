@@ -12,6 +12,7 @@ import (
 // receiveAck processes the response to a ping: of the pending probe, for
 // another member, or about the departure.
 func (m *Machine) receiveAck(from Path, msg *wire.Message) {
+	m.refutation.noteAck(msg)
 	if !from.Stream {
 		m.notePackets(m.in.from, false)
 	}

@@ -117,8 +117,12 @@ func (m *Machine) applyClaims(from Path, msg *wire.Message) {
 }
 
 func (m *Machine) receivePing(from Path, msg *wire.Message) {
+	epoch, responds := m.refutation.ackEpoch()
+	if !responds {
+		return
+	}
 	ack := m.out.newResponse(from, protocol.Ack)
-	ack.Seq = msg.Seq
+	ack.Seq, ack.Sender.Epoch = msg.Seq, epoch
 	if view := m.digest(); view != *protocol.ViewDigest(msg) {
 		*protocol.ViewDigest(ack) = view
 	}

@@ -44,7 +44,7 @@ func later(epoch uint64, incarnation uint32, s wire.State) wire.Update {
 
 // yielding returns a Machine that has just heard of a successor with epoch 9.
 func yielding(t *testing.T) *bench {
-	b := newBench(t, noProbes)
+	b := newBench(t)
 	b.meet("b", "c")
 	b.gossip("b", later(1, 0, wire.Alive), later(9, 0, wire.Alive))
 	return b
@@ -72,9 +72,31 @@ func TestYieldingLastsWhileTheSuccessorRefutes(t *testing.T) {
 // If the members have forgotten the successor, they may list this process again.
 func TestYieldingEndsWithoutNewsOfTheSuccessor(t *testing.T) {
 	b := yielding(t)
-	b.until(b.now + time.Hour)
+	b.until(b.now + time.Minute)
 	b.receive("b", wire.Message{Kind: protocol.Ping, Seq: 1, Target: "self"})
 	if epoch := b.only(protocol.Ack).Msg.Sender.Epoch; epoch != 1 {
 		t.Errorf("the ack has epoch %d, want 1", epoch)
+	}
+}
+
+// Only an ack to a ping of the successor shows that it runs. One to a third
+// process has a correction, and one to this process has a number of its own.
+func TestRespondingInPlaceOfTheSuccessor(t *testing.T) {
+	for name, runs := range map[string]bool{"successor": true, "third": false, "own": false} {
+		b := yielding(t)
+		b.until(b.now + 10*time.Second)
+		own, _ := b.m.Ping(b.now, "b")
+		ack := wire.Message{Kind: protocol.Ack, Seq: own ^ 1<<30}
+		switch name {
+		case "third":
+			ack.Updates = []wire.Update{later(9, 0, wire.Alive)}
+		case "own":
+			ack.Seq = own
+		}
+		b.receive("b", ack)
+		b.receive("c", wire.Message{Kind: protocol.Ping, Seq: 1, Target: "self"})
+		if acks := of(protocol.Ack, b.packets); len(acks) > 0 != runs || runs && acks[0].Msg.Sender.Epoch != 9 {
+			t.Errorf("after an ack for the %s process: %v", name, describe(b.packets))
+		}
 	}
 }

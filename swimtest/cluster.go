@@ -11,6 +11,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 	"github.com/swim-go/swim"
+	"github.com/swim-go/swim/internal/node"
 	"github.com/swim-go/swim/transport"
 )
 
@@ -40,9 +41,10 @@ type Cluster struct {
 	// Nodes has all nodes ever started, including stopped ones.
 	Nodes []*swim.Node
 
-	t     testing.TB
-	log   *testLog
-	addrs []string // of the transports of Nodes
+	t      testing.TB
+	log    *testLog
+	addrs  []string // of the transports of Nodes
+	paused map[*swim.Node]pause
 }
 
 // testLog writes to the log of a test until the test ends: a node that was
@@ -75,7 +77,7 @@ func (l *testLog) end() {
 // closed when it ends.
 func NewCluster(t testing.TB, n int, configure func(i int, cfg *swim.Config)) *Cluster {
 	t.Helper()
-	c := &Cluster{Network: transport.NewMemoryNetwork(1), t: t, log: &testLog{t: t}}
+	c := &Cluster{Network: transport.NewMemoryNetwork(1), t: t, log: &testLog{t: t}, paused: make(map[*swim.Node]pause)}
 	t.Cleanup(c.log.end)
 	began := time.Now()
 	for range n {
@@ -123,28 +125,30 @@ func (c *Cluster) Start(configure func(i int, cfg *swim.Config)) *swim.Node {
 	// The transport still belongs to the caller if Start fails. Otherwise
 	// it is closed twice, which is allowed.
 	c.t.Cleanup(func() { _ = cfg.Transport.Close() })
-	node, err := swim.Start(cfg)
+	n, err := swim.Start(cfg)
 	if err != nil {
 		c.t.Fatalf("starting %s: %v", cfg.Name, err)
 	}
-	c.t.Cleanup(func() { _ = node.Close() })
+	c.t.Cleanup(func() { _ = n.Close() })
 	if running := c.Running(); len(running) > 0 {
-		if err := node.Join(c.t.Context(), running[0].Local().Addr); err != nil {
+		if err := n.Join(c.t.Context(), running[0].Local().Addr); err != nil {
 			c.t.Fatalf("%s joins: %v", cfg.Name, err)
 		}
 	}
-	c.Nodes, c.addrs = append(c.Nodes, node), append(c.addrs, cfg.Transport.Addr())
-	return node
+	c.Nodes, c.addrs = append(c.Nodes, n), append(c.addrs, cfg.Transport.Addr())
+	return n
 }
 
-// Running returns the nodes that have neither left nor stopped.
+// Running returns the nodes that have neither left nor stopped, and are not
+// paused.
 func (c *Cluster) Running() []*swim.Node {
 	return slices.DeleteFunc(slices.Clone(c.Nodes), func(n *swim.Node) bool {
 		select {
 		case <-n.Done():
 			return true
 		default:
-			return n.Local().State == swim.Left
+			_, paused := c.paused[n]
+			return paused || n.Local().State == swim.Left
 		}
 	})
 }
@@ -153,6 +157,10 @@ func (c *Cluster) Running() []*swim.Node {
 // told, but its connections are closed.
 func (c *Cluster) Kill(i int) {
 	c.t.Helper()
+	if p, paused := c.paused[c.Nodes[i]]; paused {
+		delete(c.paused, c.Nodes[i])
+		p.kill()
+	}
 	if err := c.Nodes[i].Close(); err != nil {
 		c.t.Fatalf("killing %s: %v", c.Nodes[i].Local().Name, err)
 	}
@@ -163,13 +171,58 @@ func (c *Cluster) Kill(i int) {
 // silence of its address. The node has to be on c.Network.
 func (c *Cluster) Vanish(i int) {
 	c.t.Helper()
+	c.Network.Isolate(c.onNetwork(i, "vanish"))
+	c.Kill(i)
+}
+
+// onNetwork returns the address of a node on c.Network, or ends the test.
+func (c *Cluster) onNetwork(i int, action string) string {
+	c.t.Helper()
 	addr := c.addrs[i]
 	if free, err := c.Network.Listen(addr); err == nil {
 		_ = free.Close()
-		c.t.Fatalf("%s cannot vanish: no node runs at %s on Cluster.Network", c.Nodes[i].Local().Name, addr)
+		c.t.Fatalf("%s cannot %s: no node runs at %s on Cluster.Network", c.Nodes[i].Local().Name, action, addr)
 	}
-	c.Network.Isolate(addr)
-	c.Kill(i)
+	return addr
+}
+
+// pause has the two ways to end the pause of a node.
+type pause struct{ resume, kill func() }
+
+// Pause stops a node as SIGSTOP or a long garbage collection stops its process,
+// until [Cluster.Resume]. It sends nothing, responds to nothing and serves no
+// timer. Its host still queues packets, accepts streams and keeps them open.
+// The node has to be on c.Network; its Transport may wrap an endpoint there.
+//
+// Local, Member, Members, All and Majority return what the node knew before.
+// Its other methods, Stats included, may block until it resumes. Callbacks for
+// events from before the pause still run. Kill and Vanish end a paused node.
+// Pause does nothing if the node is paused or has stopped.
+func (c *Cluster) Pause(i int) {
+	c.t.Helper()
+	n := c.Nodes[i]
+	if _, paused := c.paused[n]; paused || n.Err() != nil {
+		return
+	}
+	addr := c.onNetwork(i, "pause")
+	// The node comes first: it must not have the turn in a call that blocks.
+	resume, kill := node.Of(n).Pause()
+	c.Network.Pause(addr)
+	c.paused[n] = pause{resume, kill}
+}
+
+// Resume lets a paused node continue, as SIGCONT does: its timers are late, and
+// it reads what has arrived meanwhile. It does nothing to other nodes.
+func (c *Cluster) Resume(i int) {
+	p, paused := c.paused[c.Nodes[i]]
+	if !paused {
+		return
+	}
+	delete(c.paused, c.Nodes[i])
+	if c.Nodes[i].Err() == nil { // otherwise another node may have the address
+		c.Network.Resume(c.addrs[i])
+	}
+	p.resume()
 }
 
 // Partition cuts the network between the given sides, until c.Network.Heal.

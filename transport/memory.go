@@ -90,6 +90,7 @@ func (n *MemoryNetwork) Listen(addr string) (*Memory, error) {
 	m := &Memory{net: n, addr: addr}
 	m.received.L = &n.mu
 	m.dialed.L = &n.mu
+	m.resumed.L = &n.mu
 	n.endpoints[addr] = m
 	n.changed.Broadcast()
 	return m, nil
@@ -114,6 +115,9 @@ type Memory struct {
 	received sync.Cond
 	backlog  []*memoryConn
 	dialed   sync.Cond
+	paused   bool
+	resumed  sync.Cond
+	closing  []*memoryConn // the streams that were closed during the pause
 }
 
 // Addr returns the address of the endpoint.
@@ -125,7 +129,7 @@ func (m *Memory) Addr() string { return m.addr }
 func (m *Memory) ReadPacket(p []byte) (n int, from string, err error) {
 	m.net.mu.Lock()
 	defer m.net.mu.Unlock()
-	for !m.closed && m.queue.n == 0 {
+	for m.awake(); !m.closed && m.queue.n == 0; m.awake() {
 		m.received.Wait()
 	}
 	if m.closed {
@@ -137,13 +141,13 @@ func (m *Memory) ReadPacket(p []byte) (n int, from string, err error) {
 	return n, k.from, nil
 }
 
-// WritePacket sends p, of up to 65,507 bytes. It never blocks. It is not an
-// error if no endpoint has the address.
+// WritePacket sends p, of up to 65,507 bytes. It only blocks while m is paused.
+// It is not an error if no endpoint has the address.
 func (m *Memory) WritePacket(p []byte, to string) error {
 	n := m.net
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if m.closed {
+	if m.awake(); m.closed {
 		return errClosed
 	}
 	if to == "" {
@@ -167,6 +171,7 @@ func (m *Memory) Close() error {
 		return nil
 	}
 	m.closed = true
+	m.resume()
 	delete(n.endpoints, m.addr)
 	for m.queue.n > 0 {
 		n.release(m.queue.pop().data)

@@ -5,6 +5,7 @@ import (
 	"io"
 	"net"
 	"os"
+	"slices"
 	"sync"
 	"syscall"
 	"time"
@@ -116,18 +117,19 @@ func (p *pipe) forget() {
 }
 
 // newStream returns both ends of a stream.
-func (n *MemoryNetwork) newStream(a, b string) (*memoryConn, *memoryConn) {
-	there := &pipe{net: n, link: link{a, b}}
-	back := &pipe{net: n, link: link{b, a}}
+func (n *MemoryNetwork) newStream(a, b *Memory) (*memoryConn, *memoryConn) {
+	there := &pipe{net: n, link: link{a.addr, b.addr}}
+	back := &pipe{net: n, link: link{b.addr, a.addr}}
 	for _, p := range []*pipe{there, back} {
 		p.moved.L = &n.mu
 		n.pipes[p] = struct{}{}
 	}
-	return &memoryConn{in: back, out: there}, &memoryConn{in: there, out: back}
+	return &memoryConn{owner: a, in: back, out: there}, &memoryConn{owner: b, in: there, out: back}
 }
 
 // memoryConn is one end of a stream.
 type memoryConn struct {
+	owner           *Memory
 	in, out         *pipe
 	closed          bool // guarded by net.mu, as are the deadlines
 	readBy, writeBy deadline
@@ -138,6 +140,7 @@ func (c *memoryConn) Read(b []byte) (int, error) {
 	mu.Lock()
 	defer mu.Unlock()
 	for ; ; c.in.moved.Wait() {
+		c.owner.awake()
 		if err := c.unusable(&c.readBy); err != nil {
 			return 0, c.failed("read", err)
 		}
@@ -152,6 +155,7 @@ func (c *memoryConn) Write(b []byte) (total int, err error) {
 	mu.Lock()
 	defer mu.Unlock()
 	for ; ; c.out.moved.Wait() {
+		c.owner.awake()
 		if err := c.unusable(&c.writeBy); err != nil {
 			return total, c.failed("write", err)
 		}
@@ -185,7 +189,11 @@ func (c *memoryConn) Close() error {
 	mu := &c.in.net.mu
 	mu.Lock()
 	defer mu.Unlock()
-	c.close()
+	if m := c.owner; !m.paused {
+		c.close()
+	} else if !slices.Contains(m.closing, c) {
+		m.closing = append(m.closing, c) // to block could block the holder of a lock
+	}
 	return nil
 }
 
@@ -205,7 +213,7 @@ func (c *memoryConn) CloseWrite() error {
 	mu := &c.out.net.mu
 	mu.Lock()
 	defer mu.Unlock()
-	if c.closed {
+	if c.owner.awake(); c.closed {
 		return c.failed("close", net.ErrClosed)
 	}
 	c.out.end()

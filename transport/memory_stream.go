@@ -30,7 +30,7 @@ func (m *Memory) DialStream(ctx context.Context, to string) (net.Conn, error) {
 
 	var answered time.Time // the end of the handshake; zero before it begins
 	for ; ; n.changed.Wait() {
-		switch {
+		switch m.awake(); {
 		case m.closed:
 			return nil, errClosed
 		case to == "":
@@ -56,7 +56,7 @@ func (m *Memory) DialStream(ctx context.Context, to string) (net.Conn, error) {
 			return nil, fmt.Errorf("swim: opening a stream to %s: %w", to, syscall.ECONNREFUSED)
 		}
 		if len(peer.backlog) < memoryBacklog {
-			ours, theirs := n.newStream(m.addr, peer.addr)
+			ours, theirs := n.newStream(m, peer)
 			peer.backlog = append(peer.backlog, theirs)
 			peer.dialed.Signal()
 			return ours, nil
@@ -69,7 +69,7 @@ func (m *Memory) DialStream(ctx context.Context, to string) (net.Conn, error) {
 func (m *Memory) AcceptStream() (net.Conn, error) {
 	m.net.mu.Lock()
 	defer m.net.mu.Unlock()
-	for !m.closed && len(m.backlog) == 0 {
+	for m.awake(); !m.closed && len(m.backlog) == 0; m.awake() {
 		m.dialed.Wait()
 	}
 	if m.closed {

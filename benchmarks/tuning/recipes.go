@@ -34,11 +34,9 @@ func with(name string, set func(*core.Params)) recipe {
 }
 
 var (
-	lan  = recipe{"default", core.LAN}
-	wan  = recipe{"swim.WAN", core.WAN}
-	fast = with("fast", func(p *core.Params) {
-		p.ProbeInterval, p.ProbeTimeout, p.GossipInterval = 250*ms, 125*ms, 50*ms
-	})
+	lan     = recipe{"default", core.LAN}
+	wan     = recipe{"swim.WAN", core.WAN}
+	fast    = recipe{"swim.Fast", core.Fast}
 	thrifty = with("thrifty", func(p *core.Params) {
 		p.ProbeInterval, p.ProbeTimeout, p.GossipInterval = 5*time.Second, time.Second, time.Second
 		p.SyncInterval, p.ReconnectInterval = 5*time.Minute, time.Minute

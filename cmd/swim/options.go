@@ -42,7 +42,7 @@ func (p pairs) Set(text string) error {
 func newOptions(f *flag.FlagSet) *options {
 	o := &options{tags: make(pairs)}
 	f.StringVar(&o.file, "config", "", "JSON `file` with flags, such as {\"preset\": \"lan\", \"tag\": [\"role=db\"]}")
-	f.StringVar(&o.preset, "preset", "local", "local: reachable on this host alone; lan: on all interfaces; wan: the same with the timing for round trips of 50 ms and more")
+	f.StringVar(&o.preset, "preset", "local", "local: reachable on this host alone; lan: on all interfaces; wan: the same with the timing for round trips of 50 ms and more; fast: the same with the timing that finds a vanished host within a second")
 	f.StringVar(&o.name, "name", "", "unique `name` of this member; default: the host name and port")
 	f.StringVar(&o.cluster, "cluster", "", "`name` of the cluster; others are ignored")
 	f.StringVar(&o.bind, "bind", "", "`address` to listen on; the default depends on the preset")
@@ -109,13 +109,11 @@ func (o *options) config(log *slog.Logger) (swim.Config, error) {
 	}
 	switch o.preset {
 	case "local":
-	case "wan":
-		cfg.Timing = swim.WAN()
-		fallthrough
-	case "lan":
+	case "lan", "wan", "fast":
+		cfg.Timing = map[string]swim.Timing{"wan": swim.WAN(), "fast": swim.Fast()}[o.preset]
 		cfg.Bind = cmp.Or(o.bind, ":7946")
 	default:
-		return cfg, usageError{fmt.Sprintf("-preset %s is not one of local, lan, wan", o.preset)}
+		return cfg, usageError{fmt.Sprintf("-preset %s is not one of local, lan, wan, fast", o.preset)}
 	}
 	if o.log != "text" && o.log != "json" {
 		return cfg, usageError{fmt.Sprintf("-log %s is not one of text, json", o.log)}

@@ -22,10 +22,12 @@ const (
 	simTime    = 10 * time.Minute
 )
 
+var simPresets = map[string]func() core.Params{"lan": core.LAN, "wan": core.WAN, "fast": core.Fast}
+
 func simCommand(c *call) func(context.Context, []string) error {
 	n := c.flags.Int("n", 100, "`number` of members")
 	loss := c.flags.Float64("loss", 0, "`share` of packets that is lost, such as 0.05")
-	preset := c.flags.String("preset", "lan", "timing: lan or wan")
+	preset := c.flags.String("preset", "lan", "timing: lan, wan or fast")
 	runs := c.flags.Int("runs", 3, "`number` of runs with different seeds")
 	kill := c.flags.Int("kill", 1, "`number` of hosts that go down at the same time")
 	return func(ctx context.Context, args []string) error {
@@ -39,8 +41,8 @@ func simCommand(c *call) func(context.Context, []string) error {
 			return usageError{fmt.Sprintf("-kill %d is not between 1 and %d", *kill, *n-1)}
 		case math.IsNaN(*loss) || *loss < 0 || *loss >= 1:
 			return usageError{fmt.Sprintf("-loss %g is not a share from 0 to 1", *loss)}
-		case *preset != "lan" && *preset != "wan":
-			return usageError{fmt.Sprintf("-preset %s is not one of lan, wan", *preset)}
+		case simPresets[*preset] == nil:
+			return usageError{fmt.Sprintf("-preset %s is not one of lan, wan, fast", *preset)}
 		case *runs < 1:
 			return usageError{"-runs is less than 1"}
 		}
@@ -49,7 +51,7 @@ func simCommand(c *call) func(context.Context, []string) error {
 			if ctx.Err() != nil {
 				return ctx.Err()
 			}
-			results = append(results, simulate(uint64(seed+1), *n, *kill, *loss, *preset == "wan"))
+			results = append(results, simulate(uint64(seed+1), *n, *kill, *loss, simPresets[*preset]()))
 		}
 		return c.printResults(results, fmt.Sprintf("%d members, %g %% loss, %d runs in %.1f s", *n, 100**loss, *runs, time.Since(began).Seconds()))
 	}
@@ -68,12 +70,9 @@ type simResult struct {
 	BytesPerSecond float64 `json:"bytesPerSecond"`
 }
 
-func simulate(seed uint64, n, kill int, loss float64, wan bool) (r simResult) {
+func simulate(seed uint64, n, kill int, loss float64, params core.Params) (r simResult) {
 	s := sim.New(seed)
-	s.Net.Loss = loss
-	if wan {
-		s.Params = core.WAN()
-	}
+	s.Net.Loss, s.Params = loss, params
 	for i := range n {
 		s.Start(fmt.Sprint("n", i))
 	}

@@ -141,3 +141,13 @@ func WAN() Params {
 	p.SyncInterval = time.Minute
 	return p
 }
+
+// Fast returns the parameters that find a vanished host within a second, for
+// round trips of a few milliseconds.
+func Fast() Params {
+	p := LAN()
+	p.ProbeInterval = 200 * time.Millisecond
+	p.ProbeTimeout = 100 * time.Millisecond
+	p.GossipInterval = 30 * time.Millisecond
+	return p
+}

@@ -22,6 +22,8 @@ const (
 	// PortClosed: the host of the receiver refused the stream. So the host is
 	// up, and no process listens there.
 	PortClosed
+	// GivenUp: this node has ended the stream, because no response came in time.
+	GivenUp
 )
 
 // Unsent reports that the request with number seq could not be sent. A probe of
@@ -30,7 +32,7 @@ func (m *Machine) Unsent(now time.Duration, seq uint32, cause Cause) {
 	m.begin(now)
 	m.departure.failNotice(seq, cause == PortClosed)
 	m.messages.noteUnsent(seq, cause)
-	if cause != Crowded { // then this node has ended the stream itself
+	if cause != Crowded && cause != GivenUp { // then this node has ended the stream itself
 		m.setAccepted(seq, false)
 	}
 	if p := m.probes.find(seq); p != nil {

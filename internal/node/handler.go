@@ -103,6 +103,9 @@ func (n *Node) fillState(ctx context.Context, response *wire.Message) error {
 	return n.states.fill(ctx, response)
 }
 
+// accepted tells the loop that a host has accepted the stream of a ping.
+func (n *Node) accepted(seq uint32) { n.failed(failure{seq: seq, accepted: true}) }
+
 // failed tells the loop of a failure.
 func (n *Node) failed(f failure) {
 	select {

@@ -21,6 +21,7 @@ import (
 //	packets.go, outbox.go        packets that arrive, and those to send
 //	stream.go, slot.go           streams that peers open
 //	exchange.go, pingstream.go   streams with a request of this node
+//	acceptance.go                hosts that accept the stream of a ping
 //	sendstream.go, sendqueue.go  streams with the messages of Send
 //	watchstream.go               idle streams that show the end of a process
 //	encode.go, frame.go          from bytes to messages and back
@@ -80,18 +81,22 @@ type handler interface {
 	unanswered(request *wire.Message) error
 	// fillState completes a response with the state of the StateDelegate.
 	fillState(ctx context.Context, response *wire.Message) error
+	// accepted reports that a host has accepted the stream of a ping.
+	accepted(seq uint32)
 	// failed reports a request that was not sent, or got no response.
 	failed(f failure)
 	// stop stops the node, because its transport was closed.
 	stop(cause error)
 }
 
-// failure is a request that was not sent, or got no response.
+// failure is a request that was not sent, or got no response. One that is only
+// accepted so far takes the same way to the loop, so that the two stay in order.
 type failure struct {
-	seq    uint32
-	kind   uint8
-	stream bool
-	err    error
+	seq      uint32
+	kind     uint8
+	stream   bool
+	err      error
+	accepted bool
 }
 
 // portConfig is the part of Config that a port needs.
@@ -106,6 +111,7 @@ type portConfig struct {
 	streamTimeout time.Duration
 
 	compressPackets, compressStreams bool
+	reportAccepts                    bool // see acceptance
 }
 
 // newPort returns a port that does nothing until start.

@@ -266,12 +266,14 @@ const (
 	// paused, and many members are suspect. The last call waits for heldUntil,
 	// and a random part of refutationTime.
 	congested
+	// paused: the host of the suspect has accepted a stream, and no accuser
+	// had found that before. The suspicion then lasts PauseGrace.
+	paused
+	// notAsked: this node has yet to open such a stream. It delays nothing.
+	notAsked
 	// notCalled: the suspect has had no last call. That is due ProbeTimeout
 	// before the end, so it delays the verdict only if it is late.
 	notCalled
-	// paused: the host of the suspect has accepted the last call, and no accuser
-	// had found that before. The suspicion then lasts PauseGrace.
-	paused
 	// heardNothing: no message has arrived since the last call. A node that is
 	// cut off suspects all members, and would declare all of them failed. It
 	// lasts until a message arrives, or the node gives up all members; see 7.
@@ -304,10 +306,12 @@ func (m *Machine) doubtAboutVerdict(s *suspicion) verdictDoubt {
 	switch {
 	case m.now < m.heldUntil(s):
 		return congested
-	case s.calledAt == 0:
-		return notCalled
 	case s.accepted && s.cause < wire.Paused && m.PauseGrace > 0:
 		return paused
+	case m.askLead(s) > 0:
+		return notAsked
+	case s.calledAt == 0:
+		return notCalled
 	case !m.health.HeardSince(s.calledAt):
 		return heardNothing
 	case s.missedCalls < maxMissedCalls && (m.health.PausedSince(s.calledAt) || s.crowded || m.isConnecting(s.ref)):
@@ -486,5 +490,6 @@ func (m *Machine) isAlone() (protocol.Reason, bool) {
 	if m.LoneTime > 0 && m.table.peers() <= 2 {
 		wait = m.LoneTime
 	}
-	return protocol.Expired, m.health.Ignored() >= wait
+	grace, reason := m.graceWhenAlone()
+	return reason, m.health.Ignored() >= max(wait, grace)
 }

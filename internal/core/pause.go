@@ -1,6 +1,7 @@
 package core
 
 import (
+	"slices"
 	"time"
 
 	"github.com/swim-go/swim/internal/protocol"
@@ -13,9 +14,9 @@ import (
 // answered nor closed, gives the suspect PauseGrace to refute. It gossips that
 // as the Cause of the suspicion, since the first verdict of any node counts.
 //
-// A proxy may accept for a process that has ended. Most then close the stream.
-// If one holds it, the watchers of the process still see its end, and their
-// Cause wins.
+// A proxy may accept for a process that has ended. Most then close the stream,
+// some only after retries: that ends the grace. If one holds it, the watchers of
+// the process still see its end, and their Cause wins.
 
 // Accepted reports that the host of the target has accepted the stream of the
 // ping with number seq. A later Unsent takes that back.
@@ -29,10 +30,24 @@ func (m *Machine) setAccepted(seq uint32, accepted bool) {
 		p.accepted = accepted
 		return
 	}
-	for _, s := range m.suspicions.heap {
-		if s.callSeq == seq {
-			s.accepted = accepted
-		}
+	i := slices.IndexFunc(m.suspicions.heap, func(s *suspicion) bool { return s.callSeq == seq })
+	if i < 0 || seq == 0 {
+		return
+	}
+	s := m.suspicions.heap[i]
+	closed := s.accepted && !accepted
+	if s.accepted = accepted; closed && s.cause == wire.Paused { // the others wait because of such a stream
+		m.confirm(s.ref, m.cfg.Name, wire.Ended)
+	}
+}
+
+// suspectTarget suspects the target of a failed probe. If its stream is still
+// open, the suspicion waits for that as for the stream of a last call.
+func (m *Machine) suspectTarget(p *probe) {
+	m.raiseSuspicion(p.ref, m.causeOf(p))
+	if s := m.suspicions.of(p.ref); s != nil && s.callSeq == 0 && p.accepted {
+		s.callSeq, s.accepted = p.seq, true
+		m.schedule(s, s.deadline) // see askLead
 	}
 }
 
@@ -51,6 +66,33 @@ func (m *Machine) seeksCause(s *suspicion) bool {
 	return m.cfg.Streams && m.PauseGrace > 0 && (s.cause == 0 || s.cause == wire.Silent && s.relayAsked)
 }
 
+// askLead returns the time before the end of a suspicion at which this node tries
+// a stream besides that of a last call, or 0. One lost packet must not make a
+// paused process look vanished.
+//
+// An accuser tries before its last call, so that the others hear of the cause in
+// time. Most suspicions are refuted before, and cost no stream. Another node may
+// miss that gossip, and tries at the last moment: by then most have the verdict.
+func (m *Machine) askLead(s *suspicion) time.Duration {
+	switch {
+	case !m.cfg.Streams || m.PauseGrace == 0 || s.cause >= wire.Paused || s.asked:
+	case s.calledAt == 0 && s.grace == 0:
+		return 2 * m.ProbeTimeout
+	case s.calledAt != 0 && s.callSeq == 0:
+		return m.ProbeTimeout / minTimeoutShare
+	}
+	return 0
+}
+
+// askHost pings a suspect over a stream, unless the next step is due already.
+func (m *Machine) askHost(s *suspicion) {
+	s.asked = true
+	if m.schedule(s, s.deadline); s.due > m.now {
+		s.callSeq = m.nextSeq()
+		m.pingStream(s.ref, s.callSeq)
+	}
+}
+
 // raiseCause gives a suspicion a greater cause, and reports whether that is news
 // for other members.
 func (m *Machine) raiseCause(s *suspicion, cause wire.Cause) bool {
@@ -66,6 +108,25 @@ func (m *Machine) raiseCause(s *suspicion, cause wire.Cause) bool {
 	}
 	m.schedule(s, m.endOf(s))
 	return true
+}
+
+// graceWhenAlone returns the minimum time for which a node that hears no other
+// one waits because some are paused, and its reason for giving up all.
+func (m *Machine) graceWhenAlone() (grace time.Duration, reason protocol.Reason) {
+	count := 0
+	for _, s := range m.suspicions.heap {
+		if s.cause == wire.Paused {
+			count++
+		}
+	}
+	if count == 0 {
+		return 0, protocol.Expired
+	}
+	grace = m.PauseGrace + 2*m.ProbeInterval // the silence began before the pause
+	if count < m.table.peers() {
+		return grace, protocol.Expired
+	}
+	return grace, protocol.Paused
 }
 
 // failureReason returns the reason for users of a verdict with a cause.

@@ -257,7 +257,7 @@ func (m *Machine) failProbe(p *probe) {
 		m.noteFailure(p)
 	case noProbeDoubt:
 		m.noteFailure(p)
-		m.raiseSuspicion(p.ref, m.causeOf(p))
+		m.suspectTarget(p)
 	}
 }
 

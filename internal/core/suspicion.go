@@ -28,6 +28,7 @@ type suspicion struct {
 	departed bool // another member said that it has left
 	admitted bool // the suspect confirms it; see admitSuspicion
 
+	asked       bool          // see askLead
 	calledAt    time.Duration // time of the last call, 0 before it
 	relayAsked  bool          // the last call used a relay
 	callSeq     uint32        // the number of the last call over a stream, or 0
@@ -144,6 +145,9 @@ func (m *Machine) schedule(s *suspicion, deadline time.Duration) {
 	if s.calledAt == 0 {
 		s.due = s.deadline - m.ProbeTimeout
 	}
+	if lead := m.askLead(s); lead > 0 {
+		s.due = s.deadline - lead
+	}
 	// A confirmation can move the deadline to before now. An overdue timer
 	// would count as a pause.
 	s.due = max(s.due, m.now)
@@ -179,6 +183,8 @@ func (m *Machine) expireSuspicions() {
 		switch doubt := m.doubtAboutVerdict(s); doubt {
 		case noVerdictDoubt:
 			m.markFailed(s)
+		case notAsked:
+			m.askHost(s)
 		case notCalled:
 			m.lastCall(s)
 		default:
@@ -192,7 +198,7 @@ func (m *Machine) postpone(s *suspicion, doubt verdictDoubt) {
 	m.stats.VerdictsPostponed++
 	switch doubt {
 	case congested:
-		s.calledAt = 0
+		s.calledAt, s.asked = 0, true
 		m.schedule(s, m.heldUntil(s)+m.ProbeTimeout+m.jitter(m.refutationTime()))
 		return
 	case paused:
@@ -232,12 +238,12 @@ func (m *Machine) seekAccuser(s *suspicion) {
 func (m *Machine) lastCall(s *suspicion) {
 	s.relayAsked = s.calledAt != 0 || s.grace == 0
 	s.calledAt, s.callSeq, s.crowded, s.accepted = m.now, 0, false, false
-	m.schedule(s, max(s.deadline, m.now+m.lastCallTimeout(s)))
 	m.notifySuspect(s.ref)
 	if s.relayAsked && m.triesStreams() || m.seeksCause(s) {
 		s.callSeq = m.nextSeq()
 		m.pingStream(s.ref, s.callSeq)
 	}
+	m.schedule(s, max(s.deadline, m.now+m.lastCallTimeout(s)))
 	if !s.relayAsked {
 		return
 	}

@@ -12,8 +12,7 @@ type load struct {
 	from, to *Node
 	stream   *stream // nil for a packet
 	life     int     // of the receiver when a stream was used
-	failed   bool    // no message: tells a node that its stream failed
-	refused  bool    // the host refused it
+	result   result  // replaces the message
 	path     core.Path
 	msg      wire.Message
 }
@@ -31,7 +30,7 @@ func (s *Sim) newLoad(from, to *Node) *load {
 		l = &load{number: int32(len(s.loads))}
 		s.loads = append(s.loads, l)
 	}
-	l.from, l.to, l.stream, l.failed, l.refused = from, to, nil, false, false
+	l.from, l.to, l.stream, l.result = from, to, nil, noResult
 	l.path = core.Path{Addr: from.Addr, Identity: from.Name}
 	if s.Net.Translated {
 		l.path.Addr = from.source
@@ -80,7 +79,7 @@ func (s *Sim) unpack(l *load) {
 func (s *Sim) hand(l *load) {
 	n := l.to
 	switch {
-	case !n.up || l.stream != nil && !l.failed && !l.reached():
+	case !n.up || l.stream != nil && l.result == noResult && !l.reached():
 		s.recycle(l)
 	case n.stall != running || !n.inbox.empty() || s.now < n.inbox.busy:
 		s.wait(n, l)
@@ -93,8 +92,8 @@ func (s *Sim) hand(l *load) {
 func (s *Sim) receive(l *load) {
 	n := l.to
 	s.serving = l.stream
-	if l.failed {
-		s.fail(n, l)
+	if l.result != noResult {
+		s.tell(n, l)
 	} else {
 		s.unpack(l)
 		n.Received.count(&l.msg)

@@ -25,6 +25,7 @@ type Node struct {
 	up       bool
 	vanished bool // its host is gone too
 	leaving  bool // Leave was called in this life
+	gracious bool // it has a PauseGrace, and is told of accepted streams
 	life     int
 	tickAt   time.Duration // of the earliest scheduled tick, or -1
 

@@ -137,7 +137,7 @@ func (s *Sim) Start(name string) *Node {
 
 func (s *Sim) newMachine(n *Node) Machine {
 	cfg := s.config(n)
-	n.B = nil
+	n.B, n.gracious = nil, cfg.PauseGrace > 0
 	if s.NewMachine != nil {
 		return s.NewMachine(cfg, s.now)
 	}
@@ -191,7 +191,10 @@ func (s *Sim) intern(id core.Identity) *core.Identity {
 }
 
 // Crash stops a process at once. Its host refuses streams to it.
-func (s *Sim) Crash(n *Node) { n.up = false }
+func (s *Sim) Crash(n *Node) {
+	n.up = false
+	s.resetStreams(n)
+}
 
 // Vanish stops a process and its host, so that streams to it get no response.
 func (s *Sim) Vanish(n *Node) { n.up, n.vanished = false, true }

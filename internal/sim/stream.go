@@ -36,9 +36,7 @@ func (s *Sim) sendStream(from, to *Node, p *core.Packet) {
 	}
 	if to != nil && !to.up && !to.vanished && from.M != nil && s.Net.connects(to.Name, from.Name) && s.Net.connects(from.Name, to.Name) {
 		st.over = true
-		l := s.newLoad(from, from)
-		l.life, l.stream, l.failed, l.refused = st.life, st, true, true
-		s.due.push(s.now+s.Net.delay(s.rng)+s.Net.delay(s.rng), deliver, l.number)
+		s.due.push(s.now+s.Net.delay(s.rng)+s.Net.delay(s.rng), deliver, s.newResult(st, refused).number)
 		return
 	}
 	if to == nil || !to.up || drops(s.Net.DropsStreams, from, to) || hits(s.rng, s.Net.StreamLoss) || !s.Net.connects(to.Name, from.Name) {
@@ -49,7 +47,42 @@ func (s *Sim) sendStream(from, to *Node, p *core.Packet) {
 		return
 	}
 	opening += s.Net.delay(s.rng) + s.Net.delay(s.rng)
+	if st.kind == protocol.Ping && from.M != nil && from.gracious && s.accepts(to) {
+		s.due.push(s.now+opening, deliver, s.newResult(st, accepted).number)
+	}
 	s.carry(st, from, to, opening, p)
+}
+
+// accepts reports whether the host of a process that has not ended accepts streams.
+// It does so for a stalled one too, unless the whole machine is paused.
+func (s *Sim) accepts(n *Node) bool { return n.stall == running || s.SocketBytes > 0 }
+
+// result is news about a stream for the node that opened it.
+type result uint8
+
+const (
+	noResult result = iota
+	accepted        // by the host
+	refused         // by the host
+	reset           // the process ended before it read the request
+	expired         // no response in time
+)
+
+// newResult returns a load that tells the opener of a stream a result.
+func (s *Sim) newResult(st *stream, r result) *load {
+	l := s.newLoad(st.from, st.from)
+	l.life, l.stream, l.result = st.life, st, r
+	return l
+}
+
+// resetStreams ends the streams that wait for a process which has crashed.
+func (s *Sim) resetStreams(n *Node) {
+	for _, l := range n.inbox.loads {
+		if st := l.stream; st != nil && st.from != n && !st.over && st.from.M != nil && s.Net.connects(n.Name, st.from.Name) {
+			st.over = true
+			s.due.push(s.now+s.Net.delay(s.rng), deliver, s.newResult(st, reset).number)
+		}
+	}
 }
 
 // answer sends the response on the stream that is being served. A later message for
@@ -114,25 +147,27 @@ func (s *Sim) expire(st *stream) {
 		return
 	}
 	st.over = true
-	l := s.newLoad(st.from, st.from)
-	l.life, l.stream, l.failed = st.life, st, true
-	s.hand(l)
+	s.hand(s.newResult(st, expired))
 }
 
-// fail tells a Machine that its stream failed, as a Node does.
-func (s *Sim) fail(n *Node, l *load) {
+// tell gives a Machine the result of its stream, as a Node does.
+func (s *Sim) tell(n *Node, l *load) {
 	st, now := l.stream, n.clock(s.now)
 	switch {
 	case st.life != n.life:
 		return
+	case l.result == accepted:
+		n.M.Accepted(now, st.seq)
 	case st.kind == protocol.Fetch:
 		n.B.Unsent(now, st.seq)
 		s.settleBroadcasts(n)
 		return
 	case st.kind == protocol.Sync:
 		n.M.StreamFailed(now, st.seq)
-	case l.refused:
+	case l.result == refused:
 		n.M.Unsent(now, st.seq, core.PortClosed)
+	case l.result == expired:
+		n.M.Unsent(now, st.seq, core.GivenUp)
 	default:
 		n.M.Unsent(now, st.seq, core.Dropped)
 	}

@@ -19,9 +19,9 @@ type situation struct {
 	do func(ctx context.Context, b *bench, c *cluster) error
 }
 
-// patience is the time after which members declare a silent one failed at the
-// earliest.
-const patience = 2 * time.Second
+// patience is the longest pause that must not fail a member: the default of
+// Timing.PauseGrace.
+const patience = 5 * time.Second
 
 // stop returns a situation in which a process is stopped for some time. If that is
 // long, it may be declared failed, but no other process.

@@ -15,6 +15,9 @@ import (
 // kill ends a process by SIGKILL.
 func kill(p *process) { p.signal(syscall.SIGKILL) }
 
+// freeze stops a process, so that only its kernel responds.
+func freeze(p *process) { p.signal(syscall.SIGSTOP) }
+
 // vanish ends a process whose host is gone, so that its kernel tells nobody.
 func vanish(p *process) {
 	if err := p.block("th dport PORT drop", "th sport PORT drop"); err != nil {
@@ -30,17 +33,7 @@ func command(text string) func(*process) { return func(p *process) { p.say(text)
 // in their place.
 func (b *bench) crashes(ctx context.Context, how string, end func(*process), times int, libraries ...string) error {
 	b.Title("Until all others know of a crash: %s, %d times each", how, times)
-	var errs []error
-	for _, library := range libraries {
-		if b.library != "" && b.library != library {
-			continue
-		}
-		if err := b.crashesOf(ctx, how, end, times, library); err != nil {
-			errs = append(errs, err)
-		}
-		b.Flush()
-	}
-	return errors.Join(errs...)
+	return b.each(libraries, func(library string) error { return b.crashesOf(ctx, how, end, times, library) })
 }
 
 func (b *bench) crashesOf(ctx context.Context, how string, end func(*process), times int, library string) error {
@@ -77,7 +70,7 @@ func (b *bench) crashesOf(ctx context.Context, how string, end func(*process), t
 		}
 	}
 	add := func(metric string, value float64, unit string) {
-		b.Add(report.Row{Experiment: "crash", Setting: library + ", " + how, Metric: metric, Value: value, Unit: unit})
+		b.Add(report.Row{Experiment: "crash", Setting: b.setting(library, how), Metric: metric, Value: value, Unit: unit})
 	}
 	if len(all) > 0 {
 		add("first member, fastest crash", slices.Min(all).Seconds(), "s")
@@ -124,7 +117,7 @@ func (c *cluster) crash(ctx context.Context, victim *process, end func(*process)
 	if err != nil && !errors.Is(err, errLate) {
 		return nil, err
 	}
-	kill(victim) // it runs if it only closed its node
+	kill(victim) // it exists if it was stopped, or only closed its node
 	_ = victim.cmd.Wait()
 	began = max(began, victim.lastSign) // out of memory takes a while
 	var took []time.Duration

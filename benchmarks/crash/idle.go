@@ -2,6 +2,9 @@ package main
 
 import (
 	"context"
+	"fmt"
+	"os"
+	"strings"
 	"time"
 
 	"github.com/swim-go/swim/benchmarks/internal/report"
@@ -13,21 +16,12 @@ const (
 	idleWindow   = 20 * time.Second
 )
 
-// idle measures the CPU of processes in a cluster in which nothing changes.
+// idle measures the CPU and the packets of processes in a cluster in which nothing changes.
 func idle(ctx context.Context, b *bench) error {
 	b.Title("What an idle process costs")
 	b.Note("CPU of all processes for %v, %v after all see all. Bare sockets send a ping a second and answer it, which is the least that", idleWindow, idleSettling)
 	b.Note("any failure detector costs here.")
-	for _, library := range []string{swimUDP, memberlist, bare} {
-		if b.library != "" && b.library != library {
-			continue
-		}
-		if err := b.idleOf(ctx, library); err != nil {
-			return err
-		}
-		b.Flush()
-	}
-	return nil
+	return b.each([]string{swimUDP, swimFast, memberlist, bare}, func(library string) error { return b.idleOf(ctx, library) })
 }
 
 func (b *bench) idleOf(ctx context.Context, library string) error {
@@ -43,16 +37,32 @@ func (b *bench) idleOf(ctx context.Context, library string) error {
 	if err != nil {
 		return err
 	}
+	sentBefore, _ := sentPackets()
 	if err := c.pass(ctx, idleWindow); err != nil {
 		return err
 	}
+	sent, counted := sentPackets()
 	after, err := c.usage(ctx)
 	if err != nil {
 		return err
 	}
 	perSecond := (after - before).Seconds() * 1000 / idleWindow.Seconds() / float64(len(c.running))
-	b.Add(report.Row{Experiment: "crash", Setting: library + ", idle", Metric: "CPU of a process", Value: perSecond, Unit: "ms/s"})
+	b.Add(report.Row{Experiment: "crash", Setting: b.setting(library, "idle"), Metric: "CPU of a process", Value: perSecond, Unit: "ms/s"})
+	if counted && b.firewall { // otherwise other programs use the interface too
+		rate := float64(sent-sentBefore) / idleWindow.Seconds() / float64(len(c.running))
+		b.Add(report.Row{Experiment: "crash", Setting: b.setting(library, "idle"), Metric: "packets of a process", Value: rate, Unit: "/s"})
+	}
 	return nil
+}
+
+// sentPackets returns the number of packets on the loopback interface, those of
+// TCP included, where the system tells it.
+func sentPackets() (packets uint64, ok bool) {
+	text, _ := os.ReadFile("/proc/net/dev")
+	_, counters, _ := strings.Cut(string(text), " lo:")
+	var bytes uint64
+	_, err := fmt.Sscan(counters, &bytes, &packets)
+	return packets, err == nil
 }
 
 // usage returns the CPU time that all processes have used.

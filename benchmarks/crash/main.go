@@ -6,6 +6,8 @@
 //	go run ./crash -quick             8 processes and few crashes, in about a minute
 //	go run ./crash -run kill -n 128   one experiment in a larger cluster
 //	go run ./crash -run idle          what an idle process costs
+//	go run ./crash -run gone,pause,stopped,idle -library 'swim fast' -n 128 -loss 1
+//	                                  swim.Fast while 1 % of all packets are lost
 //
 // All times are from the signal, or the command to end, until the user of each
 // other node is told. The processes share one machine, so they depend on its load.
@@ -36,6 +38,7 @@ const (
 	swimTCP    = "swim over TCP"
 	swimTLS    = "swim over TLS"
 	swimProbes = "swim by probes" // without the detection of crashes
+	swimFast   = "swim fast"      // with swim.Fast
 	memberlist = "memberlist"
 	bare       = "bare sockets" // which send a ping a second, and answer; for idle only
 )
@@ -49,6 +52,7 @@ type bench struct {
 	rng     *rand.Rand
 	n       int
 	kills   int
+	loss    int    // in percent
 	library string // the only one, or all if it is empty
 	// firewall reports that this program has a network of its own.
 	firewall bool
@@ -80,8 +84,12 @@ var experiments = []experiment{
 			b.Note("host gone: skipped, because it needs Linux, ip, nft, ss, and permission to create namespaces")
 			return nil
 		}
-		return b.crashes(ctx, "host gone", vanish, b.few(), swimUDP, swimTCP, swimTLS, memberlist)
+		return b.crashes(ctx, "host gone", vanish, b.few(), swimUDP, swimTCP, swimTLS, swimFast, memberlist)
 	}},
+	{"stopped", func(ctx context.Context, b *bench) error {
+		return b.crashes(ctx, "SIGSTOP", freeze, b.few(), swimUDP, swimTCP, swimTLS, swimFast, memberlist)
+	}},
+	{"pause", pauses},
 	{"alive", alive},
 	{"idle", idle},
 }
@@ -100,7 +108,8 @@ func main() {
 	b := new(bench)
 	flag.IntVar(&b.n, "n", 0, "the `number` of processes, 3 to 256; 0 for 32, or 8 with -quick")
 	flag.IntVar(&b.kills, "kills", 0, "the `number` of killed processes, and four times that of other crashes; 0 for 20, or 4 with -quick")
-	flag.StringVar(&b.library, "library", "", "the only `library` to measure: "+strings.Join(libraries, ", "))
+	flag.StringVar(&b.library, "library", "", "the only `library` to measure: "+strings.Join(libraries, ", ")+", "+swimFast)
+	flag.IntVar(&b.loss, "loss", 0, "the `percentage` of all packets that are lost, those of TCP included")
 	var names []string
 	for _, e := range experiments {
 		names = append(names, e.name)
@@ -112,6 +121,9 @@ func main() {
 	}
 	enterNetwork()
 	b.firewall = startFirewall()
+	if err := b.losePackets(); err != nil {
+		report.Exit(err)
+	}
 	if err := createAuthority(); err != nil {
 		report.Exit(err)
 	}
@@ -124,6 +136,39 @@ func main() {
 	if err != nil {
 		report.Exit(err)
 	}
+}
+
+// losePackets lets the firewall drop packets as -loss says.
+func (b *bench) losePackets() error {
+	switch {
+	case b.loss == 0:
+		return nil
+	case b.loss < 0 || b.loss > 50:
+		return fmt.Errorf("-loss: %d is not from 0 to 50", b.loss)
+	case !b.firewall:
+		return errors.New("-loss needs Linux, ip, nft, ss, and permission to create namespaces")
+	}
+	return lose(b.loss)
+}
+
+// setting returns the setting of the rows of a library in a situation.
+func (b *bench) setting(library, situation string) string {
+	if b.loss > 0 {
+		return fmt.Sprintf("%s, %s, %d %% loss", library, situation, b.loss)
+	}
+	return library + ", " + situation
+}
+
+// each calls measure for those of the libraries that -library allows.
+func (b *bench) each(libraries []string, measure func(library string) error) error {
+	var errs []error
+	for _, library := range libraries {
+		if b.library == "" || b.library == library {
+			errs = append(errs, measure(library))
+			b.Flush()
+		}
+	}
+	return errors.Join(errs...)
 }
 
 // createAuthority lets the workers have certificates of one authority.

@@ -75,7 +75,13 @@ func (p *process) block(rules ...string) error {
 	return err
 }
 
-// unblock removes all rules.
+// lose drops a percentage of all packets, at random.
+func lose(percent int) error {
+	return errors.Join(run("nft add chain inet crash loss { type filter hook input priority 1 ; }"),
+		run(fmt.Sprintf("nft add rule inet crash loss numgen random mod 100 < %d drop", percent)))
+}
+
+// unblock removes all rules of block.
 func unblock() error { return run("nft flush chain inet crash in") }
 
 // resetStreams lets the kernel reset the streams that others have opened to a

@@ -13,3 +13,5 @@ func (p *process) block(...string) error { return errors.ErrUnsupported }
 func (p *process) resetStreams() error { return errors.ErrUnsupported }
 
 func unblock() error { return nil }
+
+func lose(int) error { return nil }

@@ -126,6 +126,8 @@ func startNode(library, name, host string, out *output) (join func(addr string) 
 	case swimTLS:
 		cfg.Bind = ""
 		cfg.Transport, err = listenTLS(name, tcp)
+	case swimFast:
+		cfg.Timing = swim.Fast()
 	case swimProbes:
 		cfg.Timing.DisableCrashDetection = true
 	}

@@ -2,6 +2,7 @@ package main
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -25,22 +26,28 @@ type process struct {
 
 // cluster is all processes. mu guards all that the readers write.
 type cluster struct {
+	library string
+
 	mu        sync.Mutex
 	processes []*process
 	stopped   map[string]bool // now, or until a moment ago
+	began     time.Time       // when they were stopped
 	o         outcome
 	changed   chan struct{}
 	readers   sync.WaitGroup
 }
 
-// outcome counts reports about processes that ran all the time.
+// outcome has the reports of one round.
 type outcome struct {
-	failures, suspicions int
-	recovered            time.Duration
+	failures, suspicions int // of processes that ran all the time
+	// told has the time until each process that ran reported the failure of a
+	// stopped one, by the name of that one and then by its own.
+	told      map[string]map[string]time.Duration
+	recovered time.Duration
 }
 
-func startCluster(ctx context.Context, n int) (*cluster, error) {
-	c := &cluster{stopped: make(map[string]bool), changed: make(chan struct{}, 1)}
+func startCluster(ctx context.Context, library string, n int) (*cluster, error) {
+	c := &cluster{library: library, stopped: make(map[string]bool), changed: make(chan struct{}, 1)}
 	seed := ""
 	for i := range n {
 		addr, err := c.start(ctx, fmt.Sprintf("node%02d", i), seed)
@@ -65,11 +72,11 @@ func (c *cluster) start(ctx context.Context, name, seed string) (string, error) 
 	if err != nil {
 		return "", err
 	}
-	args := []string{child, name}
+	args := []string{child, c.library, name}
 	if seed != "" {
 		args = append(args, seed)
 	}
-	p := &process{name: name, cmd: exec.CommandContext(ctx, self, args...), live: make(map[string]bool)}
+	p := &process{name: name, cmd: exec.CommandContext(ctx, self, args...), live: map[string]bool{name: true}}
 	p.cmd.Stderr = os.Stderr
 	stdin, err := p.cmd.StdinPipe()
 	if err != nil {
@@ -88,8 +95,10 @@ func (c *cluster) start(ctx context.Context, name, seed string) (string, error) 
 	c.mu.Unlock()
 	lines := json.NewDecoder(bufio.NewReader(stdout))
 	var first line
-	if err := lines.Decode(&first); err != nil {
-		return "", fmt.Errorf("%s ended before it was ready: %w", name, err)
+	for first.Addr == "" {
+		if err := lines.Decode(&first); err != nil {
+			return "", fmt.Errorf("%s ended before it was ready: %w", name, err)
+		}
 	}
 	c.readers.Go(func() { c.read(p, lines) })
 	return first.Addr, nil
@@ -107,6 +116,9 @@ func (c *cluster) read(p *process, lines *json.Decoder) {
 			p.live[l.Name] = true
 		case swim.EventSuspected, swim.EventFailed, swim.EventLeft:
 			delete(p.live, l.Name)
+			if c.stopped[l.Name] && !c.stopped[p.name] && l.Kind == swim.EventFailed {
+				c.o.told[l.Name][p.name] = cmp.Or(c.o.told[l.Name][p.name], time.Since(c.began))
+			}
 			if !c.stopped[l.Name] && l.Kind == swim.EventFailed {
 				c.o.failures++
 			}
@@ -126,10 +138,11 @@ func (c *cluster) read(p *process, lines *json.Decoder) {
 // see all again.
 func (c *cluster) stopSome(ctx context.Context, which []int, d time.Duration) (outcome, error) {
 	c.mu.Lock()
-	c.o = outcome{}
+	c.o, c.began = outcome{told: make(map[string]map[string]time.Duration)}, time.Now()
 	clear(c.stopped)
 	for _, i := range which {
 		c.stopped[c.processes[i].name] = true
+		c.o.told[c.processes[i].name] = make(map[string]time.Duration)
 	}
 	c.mu.Unlock()
 	if err := c.signal(which, syscall.SIGSTOP); err != nil {
@@ -146,6 +159,7 @@ func (c *cluster) stopSome(ctx context.Context, which []int, d time.Duration) (o
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.o.recovered = recovered
+	clear(c.stopped) // the caller reads c.o.told
 	return c.o, err
 }
 

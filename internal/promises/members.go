@@ -1,0 +1,275 @@
+package promises
+
+import (
+	"fmt"
+	"iter"
+	"slices"
+	"time"
+
+	"github.com/swim-go/swim"
+)
+
+// The bounds of the promises about members.
+const (
+	majorityLimit               = 10 * time.Second
+	pauseLimit                  = 5 * time.Second
+	goneLimit, goneLimitBlocked = 30 * time.Second, time.Minute
+	metaLimit                   = time.Second
+)
+
+// majorityEnds judges each side by itself: a node cannot know whether the
+// members that it does not reach have a majority. Names count, not places, since
+// a process under a new name is one more member.
+func majorityEnds(h *history) string {
+	names := make(map[time.Duration][]int) // the number on the side of each process
+	for _, p := range h.processes {
+		for _, t := range p.majority {
+			if names[t] == nil {
+				names[t] = h.namesInContact(t-majorityLimit, t)
+			}
+			if n := names[t][p.id]; n <= h.size/2 {
+				return fmt.Sprintf("at %v, Majority(%d) is true on %v, whose side has had %d members for %v", round(t), h.size, p, n, majorityLimit)
+			}
+		}
+	}
+	return ""
+}
+
+// namesInContact returns, by id, the number of names on the side of each process.
+func (h *history) namesInContact(from, to time.Duration) []int {
+	sides, counts := h.sidesDuring(from, to), make([]int, len(h.processes))
+	for i, p := range h.processes {
+		if !slices.ContainsFunc(h.processes[:i], func(q *record) bool { return q.place == p.place && q.name == p.name && sides.same(p, q) }) {
+			counts[sides.of(p)]++
+		}
+	}
+	for _, p := range h.processes {
+		counts[p.id] = counts[sides.of(p)]
+	}
+	return counts
+}
+
+func majorityReturns(h *history) string {
+	for _, p := range h.processes {
+		if h.settled() && p.survived() && len(p.members) > h.size/2 && !p.hasMajority {
+			return fmt.Sprintf("in the end, Majority(%d) is false on %v, which lists %d members", h.size, p, len(p.members))
+		}
+	}
+	return ""
+}
+
+// failuresOfLiving yields each EventFailed about a process that lived, with the
+// process that received it.
+func (h *history) failuresOfLiving() iter.Seq2[*record, *event] {
+	return func(yield func(*record, *event) bool) {
+		for _, p := range h.processes {
+			for i := range p.events {
+				e := &p.events[i]
+				if e.Kind == swim.EventFailed && e.about != nil && e.about.life.has(e.at) && p.life.has(e.at) && !yield(p, e) {
+					return
+				}
+			}
+		}
+	}
+}
+
+func describeFailure(p *record, e *event) string {
+	return fmt.Sprintf("at %v, %v reports %v as failed (%q, by %q)", round(e.at), p, e.about, e.Reason, e.By)
+}
+
+func noFalseFailure(h *history) string {
+	for p, e := range h.failuresOfLiving() {
+		q, from := e.about, e.at-aftermath
+		if overlaps(q.pauses, from, e.at) || overlaps(q.delayed, from, e.at) {
+			continue
+		}
+		if h.always(from, e.at, func(ph *phase) bool { return ph.links.quality(p.place, q.place) == good }) {
+			return describeFailure(p, e) + " over a good link"
+		}
+		if h.calm(e.at, e.at, usable) {
+			return describeFailure(p, e) + " although all links are usable"
+		}
+	}
+	return ""
+}
+
+func pauseIsNoFailure(h *history) string {
+	for p, e := range h.failuresOfLiving() {
+		q, from := e.about, e.at-aftermath
+		longest := longestPause(q.pauses, from, e.at)
+		if longest == 0 || longest > pauseLimit || overlaps(q.delayed, from, e.at) {
+			continue
+		}
+		if h.always(from, e.at, func(ph *phase) bool {
+			return ph.links.quality(p.place, q.place) == good &&
+				!slices.ContainsFunc(ph.up, func(other *record) bool { return ph.links.quality(other.place, q.place) < good })
+		}) {
+			return fmt.Sprintf("%s because of a pause of %v", describeFailure(p, e), round(longest))
+		}
+	}
+	return ""
+}
+
+// longestPause returns the longest pause that overlaps a time. Pauses with less
+// than a period between them count as one.
+func longestPause(pauses []span, from, to time.Duration) (longest time.Duration) {
+	var joined span
+	for i, s := range pauses {
+		if i == 0 || s.from-joined.to >= time.Second {
+			joined.from = s.from
+		}
+		if joined.to = s.to; s.from <= to && from <= s.to {
+			longest = max(longest, joined.to-joined.from)
+		}
+	}
+	return longest
+}
+
+func goneIsDropped(h *history) string {
+	listings := make(map[[2]int][]span)
+	for t := time.Duration(0); t < h.end; t += time.Second {
+		for _, limit := range []time.Duration{goneLimit, goneLimitBlocked} {
+			from := t - limit
+			if limit == goneLimit && !h.always(from, t, func(ph *phase) bool { return ph.quality == good && len(ph.up) > 1 }) {
+				continue
+			}
+			sides := h.sidesDuring(from, t)
+			for _, p := range h.processes {
+				if !p.runs(from, t) || overlaps(p.pauses, from, t) {
+					continue
+				}
+				for _, q := range h.processes {
+					if sides.same(p, q) {
+						continue
+					}
+					pair := [2]int{p.id, q.id}
+					spans, ok := listings[pair]
+					if !ok {
+						spans = p.listings(q)
+						listings[pair] = spans
+					}
+					if slices.ContainsFunc(spans, func(s span) bool { return s.has(t) }) && spans[0].from <= from && !h.sideGrew(p, from, t) {
+						return fmt.Sprintf("at %v, %v lists %v, with which its side has had no contact for %v", t, p, q, limit)
+					}
+				}
+			}
+		}
+	}
+	return ""
+}
+
+// sideGrew reports whether p came into contact with a process during a time. That
+// one can bring old news, and ends an isolation in which p could not judge.
+func (h *history) sideGrew(p *record, from, to time.Duration) bool {
+	phases := h.during(from, to)
+	for i, ph := range phases[1:] {
+		if slices.ContainsFunc(ph.up, func(q *record) bool { return ph.sides.same(p, q) && !phases[i].sides.same(p, q) }) {
+			return true
+		}
+	}
+	return false
+}
+
+func leaveIsNoFailure(h *history) string {
+	for _, c := range h.callsOf("Leave") {
+		for _, p := range h.processes {
+			for i := range p.events {
+				e := &p.events[i]
+				if e.Kind != swim.EventFailed || e.about != c.by || e.at < c.from || e.Restarted || c.err != nil {
+					continue
+				}
+				if p.life.has(e.at) && c.by.knew(p, c.from) && h.calm(c.from, e.at, good) && !h.someEnded(c.from-aftermath, e.at, "Leave") {
+					return fmt.Sprintf("%s, although the %v returned nil", describeFailure(p, e), c)
+				}
+			}
+		}
+	}
+	return ""
+}
+
+// someEnded reports whether a process ended during a time, other than by a call
+// of the given method.
+func (h *history) someEnded(from, to time.Duration, except string) bool {
+	return slices.ContainsFunc(h.processes, func(p *record) bool {
+		return from <= p.life.to && p.life.to <= to &&
+			!slices.ContainsFunc(h.calls, func(c *call) bool { return c.by == p && c.method == except && c.err == nil })
+	})
+}
+
+func failureIsTold(h *history) string {
+	for p, e := range h.failuresOfLiving() {
+		q := e.about
+		if !h.settled() || !p.survived() || !q.survived() || p.isolated(e.at) || overlaps(q.delayed, e.at, e.at) {
+			continue
+		}
+		// Another member may have told it of the same verdict before p learned of that.
+		if !slices.ContainsFunc(q.events, func(told event) bool { return told.Kind == swim.EventDeclaredFailed && told.at >= e.at-aftermath }) {
+			return fmt.Sprintf("%s, and %v receives no EventDeclaredFailed", describeFailure(p, e), q)
+		}
+	}
+	return ""
+}
+
+// isolated reports whether p was isolated at a time, by its own events.
+func (p *record) isolated(t time.Duration) (is bool) {
+	for i := range p.events {
+		if e := &p.events[i]; e.Kind == swim.EventIsolated && e.at <= t || e.Kind == swim.EventReconnected && e.at < t {
+			is = e.Kind == swim.EventIsolated
+		}
+	}
+	return is
+}
+
+func metadataSpreads(h *history) string {
+	for _, c := range h.callsOf("SetMeta") {
+		by, meta := c.from+metaLimit, c.meta()
+		if c.err != nil || !h.calm(c.from, by, good) || h.someEnded(c.from-aftermath, by, "") {
+			continue
+		}
+		for _, p := range h.processes {
+			if together(p, c.by, c.from, by) &&
+				!slices.ContainsFunc(p.events, func(e event) bool { return e.about == c.by && e.at <= by && e.Member.Meta >= meta }) {
+				return fmt.Sprintf("%v does not see the %v within %v", p, c, metaLimit)
+			}
+		}
+	}
+	return ""
+}
+
+func eventsAddUp(h *history) string {
+	for _, p := range h.processes {
+		for reader, events := range [][]event{p.events, p.callbacks} {
+			if problem := p.addUp(events, h.end); problem != "" {
+				return fmt.Sprintf("%s of %v: %s", []string{"Events", "the Delegate"}[reader], p, problem)
+			}
+		}
+	}
+	return ""
+}
+
+func (p *record) addUp(events []event, end time.Duration) string {
+	view := make(map[string]swim.Member)
+	for _, e := range events {
+		if e.Kind >= swim.EventIsolated || e.at > end {
+			continue
+		}
+		if _, listed := view[e.Member.Name]; listed == (e.Kind == swim.EventJoined) {
+			return fmt.Sprintf("at %v, %q for %s, which is listed: %v", round(e.at), e.Kind, e.Member.Name, listed)
+		}
+		if view[e.Member.Name] = e.Member; e.Kind == swim.EventFailed || e.Kind == swim.EventLeft {
+			delete(view, e.Member.Name)
+		}
+	}
+	if !p.survived() {
+		return ""
+	}
+	for _, m := range p.members {
+		if view[m.Name] != m {
+			return fmt.Sprintf("they add up to %.20v, and Members has %.20v", view[m.Name], m)
+		}
+	}
+	if len(view) != len(p.members) {
+		return fmt.Sprintf("they add up to %d members, and Members has %d", len(view), len(p.members))
+	}
+	return ""
+}

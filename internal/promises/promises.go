@@ -1,0 +1,74 @@
+package promises
+
+import (
+	"fmt"
+	"slices"
+)
+
+// promise is a row of docs/guarantees.md. check returns the first case in
+// which a history breaks it, or "".
+type promise struct {
+	name  string
+	check func(*history) string
+}
+
+var promises = []promise{
+	{"majority-ends", majorityEnds},
+	{"majority-returns", majorityReturns},
+	{"no-false-failure", noFalseFailure},
+	{"pause-is-no-failure", pauseIsNoFailure},
+	{"gone-is-dropped", goneIsDropped},
+	{"leave-is-no-failure", leaveIsNoFailure},
+	{"failure-is-told", failureIsTold},
+	{"views-agree", func(h *history) string { return h.disagreement }},
+	{"metadata-spreads", metadataSpreads},
+	{"events-add-up", eventsAddUp},
+	{"broadcast-once-in-order", broadcastOnceInOrder},
+	{"broadcast-or-gap", broadcastOrGap},
+	{"broadcast-arrives", broadcastArrives},
+	{"send-once-in-order", sendOnceInOrder},
+	{"send-nil-is-delivered", sendNilIsDelivered},
+	{"send-succeeds", sendSucceeds},
+	{"query-is-answered", queryIsAnswered},
+	{"calls-return", callsReturn},
+	{"traffic-idles", trafficIdles},
+	{"nothing-is-left", nothingIsLeft},
+}
+
+// breach is a promise that a run broke.
+type breach struct{ promise, how string }
+
+func (b breach) String() string { return b.promise + ": " + b.how }
+
+// check returns the promises that h breaks.
+func check(h *history) (broken []breach) {
+	for _, p := range promises {
+		if how := p.check(h); how != "" {
+			broken = append(broken, breach{p.name, how})
+		}
+	}
+	return broken
+}
+
+// idleLimit is the maximum number of packets, dials and writes to streams that
+// an idle node makes in a second, on average. Two are its probe and an ack.
+const idleLimit = 4
+
+func trafficIdles(h *history) string {
+	if h.idleRate > idleLimit {
+		return fmt.Sprintf("each node sends %.1f times a second, %v after the views agreed", h.idleRate, quietTime-idleTime)
+	}
+	return ""
+}
+
+func nothingIsLeft(h *history) string {
+	if len(h.leftOver) > 0 {
+		return fmt.Sprintf("%v after Close there remain: %s", closeTime, h.leftOver[0])
+	}
+	return ""
+}
+
+// callsOf returns the calls of a method.
+func (h *history) callsOf(method string) []*call {
+	return slices.DeleteFunc(slices.Clone(h.calls), func(c *call) bool { return c.method != method })
+}

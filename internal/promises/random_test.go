@@ -1,0 +1,167 @@
+package promises
+
+import (
+	"bufio"
+	"flag"
+	"fmt"
+	"maps"
+	"os"
+	"os/exec"
+	"runtime"
+	"runtime/debug"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/swim-go/swim/internal/effort"
+)
+
+var (
+	seedFlag    = flag.Uint64("seed", 0, "run and shrink only the plan of this seed; for TestHunt, the first seed")
+	planFlag    = flag.String("plan", "", "run only this plan; with -v it prints all steps, events and warnings")
+	promiseFlag = flag.String("promise", "", "report only this promise")
+	shrinkFlag  = flag.Int("shrink", 300, "the maximum number of runs for shrinking a plan")
+	seedsFlag   = flag.Uint64("seeds", 0, "the number of seeds of TestHunt")
+	workersFlag = flag.Int("workers", runtime.NumCPU(), "the number of processes of TestHunt")
+	strideFlag  = flag.Uint64("stride", 0, "set by TestHunt for its workers")
+)
+
+func TestMain(m *testing.M) {
+	debug.SetGCPercent(800) // the heap is small, and each run replaces it
+	m.Run()
+}
+
+// broken executes a plan and returns the broken promises that -promise selects.
+func broken(t *testing.T, p plan, o options) []breach {
+	return slices.DeleteFunc(check(execute(t, p, o)), func(b breach) bool { return *promiseFlag != "" && b.promise != *promiseFlag })
+}
+
+func TestRandom(t *testing.T) {
+	if *planFlag != "" {
+		p, err := parse(*planFlag)
+		if err != nil {
+			t.Fatalf("-plan: %v", err)
+		}
+		var o options
+		if testing.Verbose() {
+			o.log = func(format string, args ...any) { fmt.Printf(format+"\n", args...) }
+		}
+		for _, b := range broken(t, p, o) {
+			t.Error(b)
+		}
+		return
+	}
+	effort.Long(t)
+	first, last := uint64(1), uint64(effort.Rounds(40, 300))
+	if *seedFlag != 0 {
+		first, last = *seedFlag, *seedFlag
+	}
+	shrunk := false // only the first failure is: it takes many runs
+	for seed := first; seed <= last; seed++ {
+		for _, b := range broken(t, generate(seed), options{}) {
+			t.Errorf("seed %d breaks %v\nshrink: go test ./internal/promises -run TestRandom -seed %d -promise %s", seed, b, seed, b.promise)
+			if !shrunk {
+				shrunk = true
+				reportShrunk(t, generate(seed), b)
+			}
+		}
+	}
+}
+
+func reportShrunk(t *testing.T, p plan, b breach) {
+	p = shrink(p, *shrinkFlag, func(smaller plan) bool {
+		all := broken(t, smaller, options{})
+		i := slices.IndexFunc(all, func(other breach) bool { return other.promise == b.promise })
+		if i >= 0 {
+			b = all[i]
+		}
+		return i >= 0
+	})
+	t.Logf("shrunk, it breaks %v\n\t%s\nreplay: go test ./internal/promises -run TestRandom -v -plan '%v'",
+		b, strings.ReplaceAll(p.String(), "; ", "\n\t"), p)
+}
+
+// TestHunt runs many seeds, and lists those that break each promise. A process can
+// only run one plan at a time, so it starts several.
+func TestHunt(t *testing.T) {
+	if *seedsFlag == 0 {
+		t.Skip("runs with -seeds")
+	}
+	first := max(*seedFlag, 1)
+	end := first + *seedsFlag
+	if *strideFlag > 0 {
+		for seed := first; seed < end; seed += *strideFlag {
+			fmt.Printf("hunt %d\n", seed)
+			for _, b := range broken(t, generate(seed), options{}) {
+				fmt.Printf("hunt %d %s %q\n", seed, b.promise, b.how)
+			}
+		}
+		return
+	}
+	h := hunt{seeds: make(map[string][]uint64)}
+	began := time.Now()
+	var workers sync.WaitGroup
+	for seed := first; seed < min(first+uint64(*workersFlag), end); seed++ {
+		workers.Go(func() { h.work(t, seed, end) })
+	}
+	workers.Wait()
+	failed := make(map[uint64]bool)
+	for _, name := range slices.Sorted(maps.Keys(h.seeds)) {
+		seeds := slices.Sorted(slices.Values(h.seeds[name]))
+		for _, seed := range seeds {
+			failed[seed] = true
+		}
+		t.Errorf("%-24s %5d %v", name, len(seeds), seeds[:min(len(seeds), shownSeeds)])
+	}
+	fmt.Printf("%d of %d runs broke a promise, in %v\n", len(failed), *seedsFlag, time.Since(began).Round(time.Second))
+}
+
+// shownSeeds is the maximum number of seeds in the summary of a promise. -v
+// prints all, as they fail.
+const shownSeeds = 20
+
+type hunt struct {
+	mu    sync.Mutex
+	seeds map[string][]uint64 // by promise
+}
+
+func (h *hunt) note(seed uint64, promise, how string) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.seeds[promise] = append(h.seeds[promise], seed)
+	if testing.Verbose() {
+		fmt.Println("seed", seed, promise, how)
+	}
+}
+
+// work runs a share of the seeds in another process. If that crashes, it goes
+// on with the next seed.
+func (h *hunt) work(t *testing.T, seed, end uint64) {
+	for stride := uint64(*workersFlag); seed < end; seed += stride {
+		cmd := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^TestHunt$", "-promise="+*promiseFlag,
+			fmt.Sprint("-seed=", seed), fmt.Sprint("-seeds=", end-seed), fmt.Sprint("-stride=", stride))
+		cmd.Stderr, cmd.Env = os.Stderr, append(os.Environ(), "GOMAXPROCS=1")
+		out, err := cmd.StdoutPipe()
+		if err == nil {
+			err = cmd.Start()
+		}
+		if err != nil {
+			t.Error(err)
+			return
+		}
+		for lines := bufio.NewScanner(out); lines.Scan(); {
+			var promise, how string
+			if n, _ := fmt.Sscanf(lines.Text(), "hunt %d %s %q", &seed, &promise, &how); n == 3 {
+				h.note(seed, promise, how)
+			} else if n == 0 && lines.Text() != "PASS" {
+				fmt.Println(lines.Text())
+			}
+		}
+		if err = cmd.Wait(); err == nil {
+			return
+		}
+		h.note(seed, "(the run crashed)", err.Error())
+	}
+}

@@ -1,0 +1,262 @@
+package promises
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/swim-go/swim"
+	"github.com/swim-go/swim/internal/repeatable"
+	"github.com/swim-go/swim/security"
+	"github.com/swim-go/swim/swimtest"
+)
+
+const (
+	// formTime is the time from the start of the first node to the first step.
+	formTime = 5 * time.Second
+	// samplePeriod is the time between two calls of Majority and Stats. It is
+	// no divisor of the nodes' intervals.
+	samplePeriod = 230 * time.Millisecond
+)
+
+// options change how a plan is executed.
+type options struct {
+	log       func(format string, args ...any) // receives steps, events and warnings
+	configure func(place int, cfg *swim.Config)
+}
+
+// run is a plan under way. One goroutine takes the steps.
+type run struct {
+	options
+	t          *testing.T
+	plan       plan
+	zero       time.Time
+	net        *network
+	key        security.Key // the latest one
+	clusters   []*swimtest.Cluster
+	agenda     []task
+	faults     []*step // of links, that are on
+	samples    int
+	background sync.WaitGroup
+
+	mu sync.Mutex // guards all below
+	history
+	links  links
+	places []place
+	all    []*process
+}
+
+type task struct {
+	at time.Duration
+	do func()
+}
+
+// execute runs a plan in a bubble of its own. Only one can run at a time: see
+// repeatable.Test.
+func execute(t *testing.T, p plan, o options) (h *history) {
+	r := &run{options: o, plan: p, history: history{size: p.places}, places: make([]place, p.places)}
+	h = &r.history
+	defer func() {
+		// A bubble panics if goroutines remain, which the history has already.
+		if len(h.leftOver) > 0 {
+			_ = recover()
+		}
+		h.prepare()
+	}()
+	repeatable.TestWith(t, fmt.Sprint(p.seed), func(t *testing.T) {
+		r.t = t
+		before := countGoroutines()
+		r.form()
+		for i := range p.steps {
+			r.scheduleStep(&p.steps[i])
+		}
+		slices.SortStableFunc(r.agenda, func(a, b task) int { return cmp.Compare(a.at, b.at) })
+		for _, task := range r.agenda {
+			r.observeUntil(task.at)
+			task.do()
+		}
+		r.settle()
+		r.shutDown(before)
+	})
+	return h
+}
+
+func (r *run) now() time.Duration { return time.Since(r.zero) }
+
+func (r *run) locked(f func()) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	f()
+}
+
+func (r *run) logf(format string, args ...any) {
+	if r.log != nil {
+		r.log("%9v %s", round(r.now()), fmt.Sprintf(format, args...))
+	}
+}
+
+func round(d time.Duration) time.Duration { return d.Round(time.Millisecond) }
+
+// form starts the first processes on a network without faults.
+func (r *run) form() {
+	processes := r.plan.nodes
+	for _, s := range r.plan.steps {
+		if slices.Contains(startKinds, s.kind) {
+			processes += len(s.a)
+		}
+	}
+	for range processes { // beforehand, since each takes some time
+		r.clusters = append(r.clusters, swimtest.NewCluster(r.t, 0, nil))
+	}
+	r.zero, r.net, r.key = time.Now().Add(formTime), newNetwork(r.plan.seed, r.plan.places), security.GenerateKey()
+	r.links = newLinks(r.plan.places, nil)
+	for i := range r.places {
+		r.places[i].keys = security.NewKeyring(r.key)
+	}
+	for i := range r.plan.nodes {
+		if p := r.start(i, startBare); i > 0 {
+			if err := p.node.Join(context.Background(), r.all[0].socket.Addr()); err != nil {
+				r.t.Fatalf("%v joins, in the plan %v: %v", p, r.plan, err)
+			}
+		}
+	}
+	r.observeUntil(0)
+}
+
+func (r *run) schedule(at time.Duration, do func()) { r.agenda = append(r.agenda, task{at, do}) }
+
+func (r *run) scheduleStep(s *step) {
+	r.schedule(s.at, func() { r.logf("STEP %v", s) })
+	end := s.at + s.lasts
+	switch {
+	case s.kind == rotate:
+		r.scheduleRotation(s.at)
+	case slices.Contains(linkKinds, s.kind):
+		on := cmp.Or(s.every, s.lasts)
+		for at := s.at; at < end; at += 2 * on {
+			r.schedule(at, func() { r.setFaults(append(r.faults, s)) })
+			r.schedule(min(at+on, end), func() {
+				r.logf("END  %v", s)
+				r.setFaults(slices.DeleteFunc(r.faults, func(other *step) bool { return other == s }))
+			})
+		}
+	case slices.Contains(startKinds, s.kind):
+		for _, place := range s.a {
+			r.schedule(s.at, func() { r.start(place, s.kind) })
+		}
+	default:
+		for at := s.at; at <= end; at += cmp.Or(s.every, never) {
+			for _, place := range s.a {
+				r.scheduleAtProcess(at, place, s)
+			}
+		}
+	}
+}
+
+// scheduleAtProcess schedules a step for the process that a place has by then.
+func (r *run) scheduleAtProcess(at time.Duration, place int, s *step) {
+	undo := func() {}
+	r.schedule(at, func() {
+		var p *process
+		if r.locked(func() { p = r.places[place].process }); p == nil || !p.survived() {
+			return
+		}
+		switch {
+		case s.kind == kill || s.kind == vanish:
+			r.crash(p, s.kind == vanish)
+		case s.kind == pause:
+			r.pause(p)
+			undo = func() { r.logf("END  %v", s); r.resume(p) }
+		case s.kind == slow:
+			takes := time.Duration(s.n) * time.Millisecond
+			r.locked(func() { p.callback, p.slow = p.callback+takes, append(p.slow, span{at, at + s.lasts + takes}) })
+			undo = func() { r.locked(func() { p.callback -= takes }) }
+		case p.pausedBy > 0: // it cannot call
+		case s.kind == leave:
+			r.leave(p)
+		default:
+			r.call(p, s)
+		}
+	})
+	if s.kind == pause || s.kind == slow {
+		r.schedule(at+s.lasts, func() { undo() })
+	}
+}
+
+func (r *run) setFaults(faults []*step) {
+	r.faults = faults
+	now := newLinks(r.plan.places, faults)
+	r.locked(func() { r.links = now })
+	r.net.setLinks(now)
+	r.notePhase()
+}
+
+// notePhase records a change of the links or the processes.
+func (r *run) notePhase() {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	ph := &phase{at: r.now(), links: r.links}
+	for _, pl := range r.places {
+		switch p := pl.process; {
+		case p == nil:
+		case p.pausedBy > 0:
+			ph.paused = true
+		default:
+			ph.up = append(ph.up, p.record)
+		}
+	}
+	if last := len(r.phases) - 1; last >= 0 && r.phases[last].at == ph.at {
+		r.phases = r.phases[:last]
+	}
+	r.phases = append(r.phases, ph)
+}
+
+// observeUntil lets time pass, and samples the nodes meanwhile.
+func (r *run) observeUntil(end time.Duration) {
+	for {
+		next := time.Duration(r.samples) * samplePeriod
+		if wait := min(next, end) - r.now(); wait > 0 {
+			time.Sleep(wait)
+		}
+		if next > end {
+			return
+		}
+		r.sample()
+	}
+}
+
+// statsEvery is the number of samples for one call of Stats, which costs more
+// than a probe.
+const statsEvery = 4
+
+func (r *run) sample() {
+	r.samples++
+	now := r.now()
+	for _, p := range r.living() {
+		if p.pausedBy > 0 {
+			continue
+		}
+		if p.node.Majority(r.size) {
+			p.majority = append(p.majority, now)
+		}
+		if r.samples%statsEvery == 0 && r.wasDeclaredFailed(p) && p.node.Stats().Delayed {
+			const gap = statsEvery * samplePeriod
+			if last := len(p.delayed) - 1; last >= 0 && p.delayed[last].to >= now-gap {
+				p.delayed[last].to = now + gap
+			} else {
+				r.logf("%v delays its return", p)
+				p.delayed = append(p.delayed, span{now - gap, now + gap})
+			}
+		}
+	}
+}
+
+func (r *run) wasDeclaredFailed(p *process) bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return p.declared
+}

@@ -1,0 +1,182 @@
+package promises
+
+import (
+	"fmt"
+	"regexp"
+	"runtime"
+	"slices"
+	"strings"
+	"testing/synctest"
+	"time"
+
+	"github.com/swim-go/swim"
+)
+
+const (
+	// agreeLimit is the time for the views to agree, after the last step and
+	// after the last delayed return.
+	agreeLimit = time.Minute
+	// returnLimit is the maximum delay of a return, with time to learn of it.
+	returnLimit = 4*time.Minute + agreeLimit
+	// quietTime is the time for which the views have to stay the same. The
+	// traffic is measured in its last part, idleTime.
+	quietTime, idleTime = aftermath, 10 * time.Second
+)
+
+// settle follows the nodes from the last step to the end.
+func (r *run) settle() {
+	r.observeUntil(r.now() + time.Millisecond)
+	r.healed, r.split = r.now(), r.isSplit()
+	r.logf("HEALED")
+	r.awaitAgreement()
+	if living := r.living(); len(living) > 0 && r.settled() {
+		// Whatever the faults were, the cluster has to work again.
+		p := living[r.plan.seed%uint64(len(living))]
+		for _, kind := range []kind{setMeta, broadcast, send, ask} {
+			r.call(p, &step{kind: kind, b: []int{living[0].place}, n: 20})
+		}
+		r.observeUntil(r.now() + deliveryLimit)
+	}
+	synctest.Wait()
+	for _, p := range r.living() {
+		p.members, p.hasMajority = p.node.Members(), p.node.Majority(r.size)
+	}
+	r.end = r.now()
+	r.locked(func() {
+		for _, p := range r.all {
+			p.closed = true // its further events are of no interest
+		}
+	})
+}
+
+// isSplit reports whether some processes have no way to find the others.
+func (r *run) isSplit() bool {
+	living := r.living()
+	known := sides(sequence(len(r.processes)))
+	for _, p := range living {
+		for _, q := range living {
+			m, ok := p.node.Member(q.name)
+			if r.plan.discover || slices.Contains(p.seeds, q.socket.Addr()) || ok && m.Addr == q.socket.Addr() && m.State != swim.Left && !r.hasLeft(m) {
+				known.join(p.record, q.record)
+			}
+		}
+	}
+	return slices.ContainsFunc(living, func(p *process) bool { return !known.same(p.record, living[0].record) })
+}
+
+// hasLeft reports whether the process of m has called Leave. Members do not look
+// for it once they learn of that.
+func (r *run) hasLeft(m swim.Member) bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	p := r.find(m)
+	return slices.ContainsFunc(r.calls, func(c *call) bool { return c.by == p && c.method == "Leave" })
+}
+
+// awaitAgreement waits until the views have been right for quietTime, and
+// measures the traffic.
+func (r *run) awaitAgreement() {
+	if r.split {
+		r.observeUntil(r.now() + goneLimitBlocked + time.Second)
+		return
+	}
+	var sent []int // at each second of agreement
+	for time.Duration(len(sent)-1)*time.Second < quietTime {
+		r.observeUntil(r.now() + time.Second)
+		problem := r.difference()
+		if problem == "" {
+			n, _ := r.net.counts()
+			sent = append(sent, n)
+			continue
+		}
+		sent = sent[:0]
+		since := r.healed
+		for _, p := range r.processes {
+			if len(p.delayed) > 0 {
+				since = max(since, min(p.delayed[len(p.delayed)-1].to, r.healed+returnLimit))
+			}
+		}
+		if r.now() > since+agreeLimit {
+			r.disagreement = fmt.Sprintf("%v after the last step, %s", round(r.now()-r.healed), problem)
+			return
+		}
+	}
+	last, seconds := len(sent)-1, int(idleTime/time.Second)
+	r.idleRate = float64(sent[last]-sent[last-seconds]) / float64(seconds*max(len(r.living()), 1))
+}
+
+// difference returns one difference between a view and the truth, or "".
+func (r *run) difference() string {
+	living := r.living()
+	truth := make(map[string]swim.Member, len(living))
+	for _, p := range living {
+		truth[p.name] = swim.Member{Name: p.name, Addr: p.socket.Addr(), State: swim.Alive, Epoch: p.epoch, Meta: r.lastMeta(p)}
+	}
+	for _, p := range living {
+		listed := 0
+		for m := range p.node.All() {
+			if want, ok := truth[m.Name]; !ok {
+				return fmt.Sprintf("%v lists %s, which is gone, as %v", p, m.Name, m.State)
+			} else if m != want {
+				return fmt.Sprintf("%v lists %.20v, want %.20v", p, m, want)
+			}
+			listed++
+		}
+		if listed < len(living) {
+			return fmt.Sprintf("%v lists %d of %d members", p, listed, len(living))
+		}
+	}
+	return ""
+}
+
+func (r *run) lastMeta(p *process) string {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for _, c := range slices.Backward(r.calls) {
+		if c.by == p.record && c.method == "SetMeta" && c.err == nil {
+			return c.meta()
+		}
+	}
+	return ""
+}
+
+// closeTime is the time after Close in which goroutines may end. That of
+// Node.Events may wait for 10 s.
+const closeTime = 11 * time.Second
+
+// shutDown closes all nodes, and records the goroutines and streams that remain.
+func (r *run) shutDown(goroutinesBefore int) {
+	for _, p := range r.living() {
+		r.background.Go(func() { r.close(p) })
+	}
+	time.Sleep(closeTime)
+	synctest.Wait()
+	if _, open := r.net.counts(); open > 0 {
+		r.leftOver = append(r.leftOver, fmt.Sprint(open, " open streams"))
+	}
+	if countGoroutines() != goroutinesBefore {
+		r.leftOver = append(r.leftOver, bubbleGoroutines()...)
+	}
+}
+
+// countGoroutines is much cheaper than bubbleGoroutines, but also counts those
+// outside of the bubble.
+func countGoroutines() int {
+	runtime.Gosched() // those of the last run may be about to end
+	return runtime.NumGoroutine()
+}
+
+var bubbleName = regexp.MustCompile(`synctest bubble \d+\b`)
+
+// bubbleGoroutines returns the stacks of the goroutines that this run started.
+func bubbleGoroutines() (stacks []string) {
+	buf := make([]byte, 1<<20)
+	all := strings.Split(string(buf[:runtime.Stack(buf, true)]), "\n\n")
+	bubble := bubbleName.FindString(all[0])
+	for _, stack := range all[1:] {
+		if bubbleName.FindString(stack) == bubble && !strings.Contains(stack, "synctest.Run(") && !strings.Contains(stack, "testingSynctestTest(") {
+			stacks = append(stacks, stack)
+		}
+	}
+	return stacks
+}

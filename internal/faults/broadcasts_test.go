@@ -29,34 +29,6 @@ func (e *ear) NotifyBroadcast(_ swim.Member, _ string, p []byte) {
 	}
 }
 
-// A member that was cut off for a minute gets each broadcast of that time, or
-// knows that it is missing.
-func TestMissedBroadcastsAreKnown(t *testing.T) {
-	repeatable.Test(t, func(t *testing.T) {
-		ears := make([]*ear, 3)
-		c := swimtest.NewCluster(t, 3, func(i int, cfg *swim.Config) {
-			quiet(i, cfg)
-			ears[i] = new(ear)
-			cfg.Delegate = ears[i]
-		})
-		time.Sleep(10 * time.Second)
-		c.Partition([]int{0, 1}, []int{2})
-		time.Sleep(time.Second)
-		for i := range 5 {
-			if err := c.Nodes[0].Broadcast(t.Context(), "keys", fmt.Append(nil, i)); err != nil {
-				t.Fatal(err)
-			}
-		}
-		time.Sleep(time.Minute)
-		c.Network.Heal()
-		c.AwaitMembers()
-		time.Sleep(5 * time.Second)
-		if heard, missed := int(ears[2].count.Load()), int(c.Nodes[2].Stats().Broadcasts.Missed); heard+missed != 5 {
-			t.Errorf("of 5 broadcasts it got %d and knows to have missed %d", heard, missed)
-		}
-	})
-}
-
 // A member that joins later gets the next broadcast of each other one as soon as
 // the rest do.
 func TestLateJoinerHearsAtOnce(t *testing.T) {

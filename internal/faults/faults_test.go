@@ -34,57 +34,6 @@ func within(limit time.Duration, ok func() bool) bool {
 	return true
 }
 
-// Most members die at the same time: the hosts of a zone, or the processes of a bad
-// release.
-func TestMassDeath(t *testing.T) {
-	effort.Long(t)
-	for how, die := range map[string]func(*swimtest.Cluster, int){"hosts": (*swimtest.Cluster).Vanish, "processes": (*swimtest.Cluster).Kill} {
-		for _, v := range []struct{ size, survivors int }{{3, 1}, {5, 1}, {10, 2}, {30, 2}, {30, 3}, {60, 4}} {
-			t.Run(fmt.Sprintf("%d of %d survive, %s die", v.survivors, v.size, how), func(t *testing.T) {
-				repeatable.Test(t, func(t *testing.T) {
-					massDeath(t, v.size, v.survivors, die)
-				})
-			})
-		}
-	}
-}
-
-func massDeath(t *testing.T, size, survivors int, die func(*swimtest.Cluster, int)) {
-	c := swimtest.NewCluster(t, size, quiet)
-	time.Sleep(20 * time.Second)
-	for i := survivors; i < size; i++ {
-		die(c, i)
-	}
-	if !within(time.Minute, func() bool {
-		for _, n := range c.Nodes[:survivors] {
-			if !sees(n, survivors) {
-				return false
-			}
-		}
-		return true
-	}) {
-		t.Errorf("a minute later a survivor lists %d members, %d of them alive; want %d",
-			len(c.Nodes[0].Members()), len(c.Nodes[0].Members(swim.Alive)), survivors)
-	}
-}
-
-// A firewall drops UDP and lets TCP pass. Failures are still detected.
-func TestPacketsBlocked(t *testing.T) {
-	repeatable.Test(t, func(t *testing.T) {
-		net := transport.NewMemoryNetwork(1)
-		listen := func(i int, cfg *swim.Config) {
-			quiet(i, cfg)
-			cfg.Transport, _ = net.Listen(fmt.Sprint("10.0.0.", i+1, ":7946"))
-		}
-		c := swimtest.NewCluster(t, 5, listen)
-		net.SetFaults(transport.Faults{Loss: 1}) // of packets; streams work
-		c.Kill(4)
-		if !within(time.Minute, func() bool { return sees(c.Nodes[0], 4) }) {
-			t.Errorf("a minute after its death a member is still listed")
-		}
-	})
-}
-
 // Half of the hosts vanish where only streams pass. Those to them hang, and must not
 // keep the living members from each other, however few streams a node may open.
 func TestHangingStreamsGiveWay(t *testing.T) {
@@ -122,29 +71,6 @@ func TestHangingStreamsGiveWay(t *testing.T) {
 			t.Errorf("living members were declared failed: %q", wrong)
 		}
 	})
-}
-
-// A cluster is scaled to zero: no other member is left to confirm the last
-// departure.
-func TestLeaveEnds(t *testing.T) {
-	for _, size := range []int{2, 3, 5} {
-		t.Run(fmt.Sprint(size), func(t *testing.T) {
-			repeatable.Test(t, func(t *testing.T) {
-				c := swimtest.NewCluster(t, size, quiet)
-				time.Sleep(5 * time.Second)
-				for i := 1; i < size; i++ {
-					c.Kill(i)
-				}
-				ctx, cancel := context.WithTimeout(t.Context(), time.Hour)
-				defer cancel()
-				began := time.Now()
-				err := c.Nodes[0].Leave(ctx)
-				if took := time.Since(began); took > 5*time.Second {
-					t.Errorf("Leave took %v: %v", took, err)
-				}
-			})
-		})
-	}
 }
 
 // The node through which all others joined restarts within a moment. It has no

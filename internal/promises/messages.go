@@ -49,6 +49,11 @@ func broadcastOrGap(h *history) string {
 	}
 	broadcasts := h.callsOf("Broadcast")
 	for _, p := range h.processes {
+		for _, from := range h.processes {
+			if most := h.unheard(p, from); p.missed[from] > most {
+				return fmt.Sprintf("%v is told of %d missed broadcasts of %v, and lacks at most %d", p, p.missed[from], from, most)
+			}
+		}
 		lost := make(map[*record]int)
 		for _, c := range broadcasts {
 			if !p.survived() || c.by == p || c.err != nil || index(p.heard, c) >= 0 {
@@ -63,6 +68,17 @@ func broadcastOrGap(h *history) string {
 		}
 	}
 	return ""
+}
+
+// unheard returns the maximum number of broadcasts of a process that p lacks. Each
+// question is one too.
+func (h *history) unheard(p, from *record) (n int) {
+	for _, c := range h.calls {
+		if c.by == from && (c.method == "Ask" || c.method == "Broadcast" && index(p.heard, c) < 0) {
+			n++
+		}
+	}
+	return n
 }
 
 // leftTrace reports whether a process that ran to the end has to know of a

@@ -69,6 +69,7 @@ var bugs = []bug{
 	{promise: "broadcast-once-in-order", plan: talking, configure: delegated(func(d *faulty) { d.broadcasts = 2 })},
 	{promise: "broadcast-once-in-order", plan: talking, falsify: func(h *history) { slices.Reverse(h.processes[1].heard) }},
 	{promise: "broadcast-or-gap", plan: cutOff + "; 2s broadcast a=1", configure: delegated(func(d *faulty) { d.gaps = 0 })},
+	{promise: "broadcast-or-gap", plan: cutOff + "; 2s broadcast a=1", configure: delegated(func(d *faulty) { d.gaps = 2 })},
 	{promise: "broadcast-arrives", plan: talking, configure: delegated(func(d *faulty) { d.broadcasts = 0 })},
 	{promise: "send-once-in-order", plan: talking, configure: delegated(func(d *faulty) { d.messages = 2 })},
 	{promise: "send-once-in-order", plan: talking, falsify: func(h *history) { slices.Reverse(h.processes[1].messages) }},

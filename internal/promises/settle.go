@@ -101,8 +101,10 @@ func (r *run) awaitAgreement() {
 			return
 		}
 	}
-	last, seconds := len(sent)-1, int(idleTime/time.Second)
-	r.idleRate = float64(sent[last]-sent[last-seconds]) / float64(seconds*max(len(r.living()), 1))
+	if n := len(r.living()); n > 1 { // a single one is isolated, and keeps searching
+		last, seconds := len(sent)-1, int(idleTime/time.Second)
+		r.idleRate = float64(sent[last]-sent[last-seconds]) / float64(seconds*n)
+	}
 }
 
 // difference returns one difference between a view and the truth, or "".

@@ -1,0 +1,40 @@
+package promises
+
+import (
+	"testing"
+
+	"github.com/swim-go/swim/internal/effort"
+	"github.com/swim-go/swim/internal/repeatable"
+)
+
+// stories are plans that always run, each with all checkers. Add the shrunk plan
+// of a failure here.
+var stories = map[string]string{
+	"one of 3 hosts remains":       "nodes=3; 15s vanish a=1-2",
+	"two of 10 hosts remain":       "nodes=10; 15s vanish a=2-9",
+	"two of 30 hosts remain":       "nodes=30; 15s vanish a=2-29",
+	"four of 60 hosts remain":      "nodes=60; 15s vanish a=4-59",
+	"one of 5 processes remains":   "nodes=5; 15s kill a=1-4",
+	"three of 30 processes remain": "nodes=30; 15s kill a=3-29",
+	"four of 60 processes remain":  "nodes=60; 15s kill a=4-59",
+	"a crash without packets":      "nodes=5; 0s no-packets a=0-4 b=0-4 for=70s; 0s kill a=4",
+	"the last of 2 leaves":         "nodes=2; 0s kill a=1; 0s leave a=0",
+	"the last of 5 leaves":         "nodes=5; 0s kill a=1-4; 0s leave a=0",
+	"broadcasts during a long cut": "nodes=3; 5s cut a=0-1 b=2 for=61s; 6s broadcast a=0 for=4ms every=1ms",
+}
+
+func TestStories(t *testing.T) {
+	effort.Long(t)
+	for name, text := range stories {
+		t.Run(name, func(t *testing.T) {
+			p, err := parse(text)
+			if err != nil {
+				t.Fatal(err)
+			}
+			p.seed += repeatable.Seed(t)
+			for _, b := range broken(t, p, options{}) {
+				t.Errorf("%v\nreplay: go test ./internal/promises -run TestRandom -v -plan '%v'", b, p)
+			}
+		})
+	}
+}

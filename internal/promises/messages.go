@@ -84,13 +84,7 @@ func (h *history) unheard(p, from *record) (n int) {
 // leftTrace reports whether a process that ran to the end has to know of a
 // broadcast.
 func (h *history) leftTrace(c *call) bool {
-	restarts := 0
-	for _, p := range h.processes[c.by.id+1:] {
-		if p.name == c.by.name {
-			restarts++
-		}
-	}
-	return c.by.survived() || restarts <= 1 && slices.ContainsFunc(h.processes, func(p *record) bool {
+	return c.by.survived() || slices.ContainsFunc(h.processes, func(p *record) bool {
 		return p.survived() && slices.ContainsFunc(p.heard, func(r receipt) bool { return r.by == c.by && r.id >= c.id })
 	})
 }

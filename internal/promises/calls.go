@@ -23,6 +23,8 @@ func (r *run) call(p *process, s *step) {
 		r.finish(c, p.node.SetMeta(c.meta()))
 	case broadcast:
 		c := r.begin(p, "Broadcast", s.n)
+		ctx, cancel := context.WithTimeout(ctx, 2*callLimits[c.method]) // the next steps wait for it
+		defer cancel()
 		r.finish(c, p.node.Broadcast(ctx, "test", c.payload()))
 	case ask:
 		c := r.begin(p, "Ask", s.n)

@@ -19,7 +19,7 @@ const (
 // callLimits has the maximum duration of each call with a ctx that does not end.
 var callLimits = map[string]time.Duration{
 	"Send": 30 * time.Second, "Ask": 15 * time.Second, "Leave": 5 * time.Second, "Close": time.Second,
-	"SetMeta": 0, "Broadcast": 0,
+	"SetMeta": time.Second, "Broadcast": time.Second,
 }
 
 // index returns the position of the first receipt of a call, or -1.

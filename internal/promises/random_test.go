@@ -29,7 +29,9 @@ var (
 )
 
 func TestMain(m *testing.M) {
-	debug.SetGCPercent(800) // the heap is small, and each run replaces it
+	// Each run replaces the heap. With much more than this it would grow without
+	// end: a sync.Pool keeps its closed node for two collections.
+	debug.SetGCPercent(200)
 	m.Run()
 }
 

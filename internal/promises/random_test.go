@@ -40,6 +40,10 @@ func broken(t *testing.T, p plan, o options) []breach {
 	return slices.DeleteFunc(check(execute(t, p, o)), func(b breach) bool { return *promiseFlag != "" && b.promise != *promiseFlag })
 }
 
+// replays is the maximum number of runs of the plan of -seed. Some failures
+// depend on choices of the runtime.
+const replays = 20
+
 func TestRandom(t *testing.T) {
 	if *planFlag != "" {
 		p, err := parse(*planFlag)
@@ -62,7 +66,11 @@ func TestRandom(t *testing.T) {
 	}
 	shrunk := false // only the first failure is: it takes many runs
 	for seed := first; seed <= last; seed++ {
-		for _, b := range broken(t, generate(seed), options{}) {
+		all := broken(t, generate(seed), options{})
+		for try := 1; *seedFlag != 0 && len(all) == 0 && try < replays; try++ {
+			all = broken(t, generate(seed), options{})
+		}
+		for _, b := range all {
 			t.Errorf("seed %d breaks %v\nshrink: go test ./internal/promises -run TestRandom -seed %d -promise %s", seed, b, seed, b.promise)
 			if !shrunk {
 				shrunk = true

@@ -51,11 +51,19 @@ func (m *Machine) noteMeeting(name string) {
 // knownFor returns for how long this node has known the process of an origin, or
 // 0 if it has known it for long. Pauses of this process count: the others have
 // broadcast meanwhile, and may have forgotten it.
+//
+// A process that has ended counts as known since this node joined: it may have
+// come and gone while this node was cut off.
 func (m *Machine) knownFor(o *origin) time.Duration {
 	c, _ := m.recent(o.name)
 	known := m.sinceMeeting(&c)
 	successor := c.restarted && c.before.Epoch == o.epoch && m.isOwed(o.life) // c.met is that of the next process
-	if c.met == 0 || successor || known >= m.intervals(keepFor) {
+	if o.owed && !m.isLive(o) {
+		known = m.clock() - m.joined
+	} else if c.met == 0 || successor {
+		return 0
+	}
+	if known >= m.intervals(keepFor) {
 		return 0
 	}
 	return known
@@ -179,7 +187,7 @@ func (m *Machine) startLate(o *origin) {
 	switch {
 	case it != nil:
 		to = it.b.Seq
-	case live || !e.owed && (ended || c.met > 0): // all are probably older than this node
+	case live || !o.owed && !e.owed && (ended || c.met > 0): // all are probably older than this node
 		o.end = 0
 		return
 	}

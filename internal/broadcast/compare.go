@@ -39,6 +39,28 @@ type answers struct {
 	began    time.Duration
 	nextMark time.Duration // the earliest time for another comparison because of a mark
 	lists    uint64        // number of lists so far
+
+	marks    [2]uint32     // of the last comparison because of marks
+	repeats  int           // number of those in a row with the same marks
+	repeated time.Duration // time of the last one
+}
+
+// maxRepeats is the number of comparisons that change neither mark after which
+// further ones are rare. Some marks stay different: earlier versions leave out
+// ended processes.
+const maxRepeats = 16
+
+// isFutile reports whether a comparison because of two marks has to wait for a
+// pause, and otherwise counts it.
+func (a *answers) isFutile(own, theirs uint32, now, pause time.Duration) bool {
+	if marks := [2]uint32{own, theirs}; marks != a.marks {
+		a.marks, a.repeats = marks, 0
+	}
+	if a.repeats >= maxRepeats && now-a.repeated < pause {
+		return true
+	}
+	a.repeats, a.repeated = a.repeats+1, now
+	return false
 }
 
 // mayAnswer reports whether a list is processed, which can cause many packets. A
@@ -136,6 +158,7 @@ func (m *Machine) entry(o *origin, begin uint64) wire.Broadcast {
 		return b
 	}
 	kept := o.keptFrom()
+	b.Key = m.age(o)
 	b.Size = uint32(min(o.next-kept, 1<<32-1))
 	out = binary.AppendUvarint(out, o.next-begin)
 	if o.held > 0 {
@@ -229,13 +252,11 @@ func (m *Machine) hearList(sender *wire.Member, msg *wire.Message) {
 		case !ok:
 			m.stats.Invalid++
 			continue
-		case !known && !m.isOwed(life{b.Origin, b.Epoch}):
-			continue
-		case speaker.Name == local.Name && b.Epoch == local.Epoch && (m.self == nil || theirs.end() > m.self.next):
+		case b.Origin == local.Name && b.Epoch == local.Epoch && (m.self == nil || theirs.end() > m.self.next):
 			m.out.forged = m.out.forged || theirs.end() > 1
 			continue
 		}
-		o := m.originOf(life{b.Origin, b.Epoch})
+		o := m.listedOrigin(b, known)
 		if o == nil {
 			continue
 		}
@@ -252,7 +273,7 @@ func (m *Machine) hearList(sender *wire.Member, msg *wire.Message) {
 		lacks := m.learn(o, &theirs)
 		if theirs.next == 0 && m.knowsBeginning(o, from, theirs.known) {
 			answer.addFrom(o, from)
-		} else if requested && (lacks || theirs.next < o.keptFrom()) {
+		} else if requested && (lacks || theirs.next < o.keptFrom() || !o.counts && b.Key != "") {
 			answer.add(o)
 		}
 	}
@@ -261,7 +282,7 @@ func (m *Machine) hearList(sender *wire.Member, msg *wire.Message) {
 // learn notes which broadcasts of an origin exist, and reports whether this node
 // lacks one that the other member has.
 func (m *Machine) learn(o *origin, theirs *entry) bool {
-	if theirs.next == 0 || o.name == m.cfg.Members.Local().Name {
+	if theirs.next == 0 || o.adopted || o.name == m.cfg.Members.Local().Name {
 		return false
 	}
 	waited := o.waits()

@@ -54,6 +54,6 @@
 // An origin is remembered as long as it is a member. So a member that was cut
 // off learns from a list how many broadcasts it has missed, even if no member
 // keeps them any more. A member that joins asks each origin with which broadcast
-// it begins (beginning.go). Of the processes that have ended, the last one of
-// each name is remembered too (ended.go).
+// it begins (beginning.go). Members also tell each other of the processes that
+// have ended, until ForgetAfter (ended.go).
 package broadcast

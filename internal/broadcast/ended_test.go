@@ -28,8 +28,8 @@ func TestListOfAnEndedProcess(t *testing.T) {
 			b.receive("other", wire.Message{Kind: protocol.Fetch, Broadcasts: []wire.Broadcast{know("gone", 4, 0)}})
 			b.until(b.now + time.Minute)
 		}
-		if missed := int(b.m.Stats().Missed); missed != want || b.m.Mark() != 0 {
-			t.Errorf("%s: %d missed and mark %d, want %d and 0", how, missed, b.m.Mark(), want)
+		if missed := int(b.m.Stats().Missed); missed != want {
+			t.Errorf("%s: %d missed, want %d", how, missed, want)
 		}
 	}
 }

@@ -37,9 +37,9 @@ func TestBroadcastsOfANewEpochOfOurs(t *testing.T) {
 		if got := slices.Compact(got); !slices.Equal(got, []string{"1/1", "1/2", "1/3", "6/1"}) {
 			t.Errorf("after %v: sent %q", quiet, got)
 		}
-		b.until(b.now + time.Hour)
+		b.until(b.now + 3*time.Hour) // the last epoch is forgotten after twice ForgetAfter
 		if s := b.m.Stats(); s.Kept != 0 || b.m.Deadline() < b.now+time.Hour {
-			t.Errorf("after %v: an hour later there are %+v, and the next deadline is %v", quiet, s, b.m.Deadline()-b.now)
+			t.Errorf("after %v: hours later there are %+v, and the next deadline is %v", quiet, s, b.m.Deadline()-b.now)
 		}
 	}
 }

@@ -87,7 +87,7 @@ func newBench(t testing.TB, options ...func(*broadcast.Config)) *bench {
 	b := &bench{t: t, members: members{self: wire.Member{Name: "self", Addr: addr("self"), Epoch: 1, State: wire.Alive}, places: map[string]int{}}}
 	lan := core.LAN()
 	cfg := broadcast.Config{
-		Members: &b.members, Interval: lan.GossipInterval, Fanout: lan.GossipFanout, RetransmitMult: lan.RetransmitMult,
+		Members: &b.members, Interval: lan.GossipInterval, ForgetAfter: lan.ForgetAfter, Fanout: lan.GossipFanout, RetransmitMult: lan.RetransmitMult,
 		MessageSize: b.codec.Size, PacketBytes: budget, Streams: true, Limits: broadcast.DefaultLimits(),
 	}
 	for _, option := range options {

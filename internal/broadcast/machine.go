@@ -29,8 +29,11 @@ type Members interface {
 // Config configures a Machine. All fields are required.
 type Config struct {
 	Members Members
-	// Interval is the gossip interval. All other times are multiples of it.
+	// Interval is the gossip interval. Most other times are multiples of it.
 	Interval time.Duration
+	// ForgetAfter is the time after its last broadcast for which members tell
+	// each other of a process that has ended.
+	ForgetAfter time.Duration
 	// Fanout is the number of members in each round of pushes, and
 	// RetransmitMult is SWIM's λ: each node sends a broadcast
 	// λ·⌈log10(n+1)⌉ times.
@@ -79,11 +82,11 @@ type Machine struct {
 	origins []*origin
 	byLife  map[life]*origin
 	changes changes
-	endings map[string]ending        // by name, until the member is forgotten
-	absent  map[string]time.Duration // since when members are suspect or failed
-	// firstMet is the time at which this node had the first other member.
-	firstMet time.Duration
-	mark     uint32 // sum of the marks of the origins
+	endings map[string]ending // by name, until the member is forgotten
+	// firstMet is the time at which this node had the first other member, and
+	// joined the same time by the method clock.
+	firstMet, joined time.Duration
+	mark             uint32 // sum of the marks of the origins
 
 	queue   queue
 	kept    keep
@@ -93,6 +96,7 @@ type Machine struct {
 	unfetched []*item
 
 	nextPush, nextSweep time.Duration
+	nextReview          time.Duration
 	lastPush            time.Duration
 	lastStream          time.Duration // when broadcasts were last pushed over a stream
 	lastNews            time.Duration // when the last broadcast came that was new
@@ -115,7 +119,7 @@ const noDeadline = time.Duration(1<<63 - 1)
 func New(cfg Config, now time.Duration) *Machine {
 	m := &Machine{
 		cfg: cfg, now: now, seq: uint32(cfg.Members.Local().Epoch),
-		endings: make(map[string]ending), absent: make(map[string]time.Duration),
+		endings: make(map[string]ending), nextReview: noDeadline,
 		nextPush: noDeadline, nextSweep: noDeadline, lastPush: now - cfg.Interval, lastStream: now - cfg.Interval, lastNews: now - cfg.Interval*compareFor,
 	}
 	return m
@@ -194,6 +198,7 @@ func (m *Machine) sweep() {
 		m.drop(m.kept.oldest)
 	}
 	m.expireChanges()
+	m.review()
 	if waiting || m.kept.len > 0 && m.now-m.lastNews < m.intervals(compareFor) {
 		m.compareAny()
 		m.scheduleSweep()

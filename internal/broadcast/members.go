@@ -37,17 +37,13 @@ const maxChanges = 1 << 14
 func (m *Machine) MemberChanged(now time.Duration, before, after *wire.Member) {
 	m.begin(now)
 	m.noteEnding(before, after)
-	m.noteAbsence(before, after)
+	if m.byLife[life{before.Name, before.Epoch}] != nil && (before.Epoch != after.Epoch || !protocol.Live(after.State)) {
+		m.reviewAt(m.now + m.intervals(keepFor))
+	}
 	met := before.State == 0 || before.Epoch != after.Epoch
 	switch {
 	case after.State == 0: // it is forgotten
 		delete(m.firsts, before.Name)
-		if o := m.byLife[life{before.Name, before.Epoch}]; o != nil && len(o.items) == 0 {
-			m.forget(o)
-		}
-		if len(m.origins) > 0 {
-			m.watchChanges() // which forgets the rest later
-		}
 		return
 	case !met && protocol.Live(before.State) == protocol.Live(after.State):
 		return
@@ -55,11 +51,15 @@ func (m *Machine) MemberChanged(now time.Duration, before, after *wire.Member) {
 	if met {
 		m.noteMeeting(after.Name)
 		if m.firstMet == 0 {
-			m.firstMet = max(m.now, 1)
+			m.firstMet, m.joined = max(m.now, 1), m.clock()
 		}
 	}
-	if o := m.byLife[life{after.Name, after.Epoch}]; o != nil {
-		o.counts = true
+	switch o := m.byLife[life{after.Name, after.Epoch}]; {
+	case o == nil || !protocol.Live(after.State):
+	case o.adopted: // it had not ended, and says itself where to begin
+		m.forget(o)
+	default:
+		o.counts, o.replaced = true, false
 		m.updateMark(o)
 	}
 	m.watchChanges()
@@ -87,13 +87,12 @@ func (m *Machine) retire(local *wire.Member) {
 	before := *local
 	before.Epoch = m.self.epoch
 	m.self, m.firsts = nil, nil
+	m.reviewAt(m.now + m.intervals(keepFor))
 	m.watchChanges()
 	m.changes.byName[local.Name] = change{at: m.now, before: before}
 }
 
-// expireChanges removes old changes, and the origins that other processes have
-// replaced, except the last one of each name. Failed members stay: they may only
-// have been paused, and still have their old broadcasts when they return.
+// expireChanges removes old changes.
 func (m *Machine) expireChanges() {
 	c := &m.changes
 	if c.byName == nil || m.now-c.since < m.intervals(keepFor) {
@@ -105,24 +104,7 @@ func (m *Machine) expireChanges() {
 			delete(c.byName, name)
 		}
 	}
-	kept := false
-	for i := len(m.origins) - 1; i >= 0; i-- {
-		o := m.origins[i]
-		if _, ok := m.recent(o.name); ok {
-			continue
-		}
-		member, ok := m.cfg.Members.Peer(o.name)
-		o.replaced = !ok || member.Epoch != o.epoch
-		if o.replaced && len(o.items) == 0 && (!m.isOwed(o.life) || m.full()) {
-			m.forget(o)
-			continue
-		}
-		again := m.now < o.countsUntil
-		kept = kept || again || o.replaced && len(o.items) > 0
-		o.counts = again || !o.replaced && protocol.Live(member.State)
-		m.updateMark(o)
-	}
-	if len(c.byName) == 0 && !kept {
+	if len(c.byName) == 0 {
 		c.byName = nil
 	}
 }
@@ -157,11 +139,11 @@ func (m *Machine) speaker(name string, epoch uint64) (wire.Member, bool) {
 	return c.before, c.before.State != 0 && c.before.Epoch == epoch
 }
 
-// The mark of a node is a sum over all origins that are live, or were a moment
-// ago. Each adds a hash of the number of its next broadcast, so members that
-// know the same broadcasts have the same mark. Pings and acks carry it. So two
-// members notice within seconds if one of them has missed something, at no
-// further cost.
+// The mark of a node is a sum over its origins, also of processes that have
+// ended (ended.go). Each adds a hash of the number of its next broadcast, so
+// members that know the same broadcasts have the same mark. Pings and acks carry
+// it. So two members notice within seconds if one of them has missed something,
+// at no further cost.
 
 // Values of a mark that are no sum.
 const (
@@ -181,6 +163,13 @@ func (m *Machine) Mark() uint32 {
 }
 
 func (m *Machine) updateMark(o *origin) {
+	if o.marked != o.next {
+		o.marked, o.last = o.next, m.clock()
+		if !o.counts {
+			o.counts = true
+			m.reviewAt(m.now)
+		}
+	}
 	m.mark -= o.mark
 	o.mark = 0
 	if o.counts && o.next > 1 {
@@ -211,6 +200,9 @@ func (m *Machine) CompareMark(now time.Duration, sender *wire.Sender, mark uint3
 		wait := 1
 		if m.now-m.lastNews < m.intervals(compareFor) { // all marks differ while broadcasts spread
 			wait = markWait
+		}
+		if m.answers.isFutile(own, mark, m.now, m.intervals(keepFor)) {
+			return
 		}
 		m.answers.nextMark = m.now + m.intervals(wait)
 		m.sendList(&to, everything, markPackets)

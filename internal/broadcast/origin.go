@@ -3,6 +3,7 @@ package broadcast
 import (
 	"cmp"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/swim-go/swim/internal/protocol"
@@ -36,8 +37,13 @@ type origin struct {
 	mark   uint32 // its part of Machine.mark
 	index  int    // in Machine.origins
 
-	replaced    bool          // by another process, at least keepFor intervals ago
-	countsUntil time.Duration // also if the process has ended; see countAgain
+	marked uint64        // the value of next in mark
+	last   time.Duration // by Machine.clock; no broadcast below next is later
+
+	// These are for a process that has ended; see ended.go.
+	replaced bool // it is not in the member list
+	owed     bool // its last broadcast was sent after this node had joined
+	adopted  bool // none was for this node, which only passes on their number
 }
 
 const (
@@ -110,30 +116,27 @@ func (o *origin) remove(it *item) {
 	}
 }
 
-// originOf returns what is known of a process, which has to be a speaker or
-// have an ending. It returns nil if there is no space.
+// originOf returns the origin of a process, or nil if there is no space.
 func (m *Machine) originOf(l life) *origin {
 	if o := m.byLife[l]; o != nil {
 		return o
 	}
-	member, _ := m.cfg.Members.Peer(l.name)
 	if len(m.origins)+1 >= m.cfg.Origins {
 		m.forgetReplaced()
 	}
-	if len(m.origins) >= m.cfg.Origins && !m.evict() && member.Name != m.cfg.Members.Local().Name {
+	if len(m.origins) >= m.cfg.Origins && !m.evict() && l.name != m.cfg.Members.Local().Name {
 		m.stats.Shed++
 		return nil
 	}
 	if m.byLife == nil {
 		m.byLife = make(map[life]*origin)
 	}
-	// The member has a copy of the name that is not part of a packet.
-	l.name = member.Name
+	l.name = strings.Clone(l.name) // it may be part of a packet
 	o := &origin{life: l, counts: true, index: len(m.origins), since: m.now}
 	m.origins = append(m.origins, o)
 	m.byLife[l] = o
-	if m.isOwed(l) {
-		m.watchChanges() // which takes it out of the mark
+	if !m.isLive(o) {
+		m.reviewAt(m.now + m.intervals(keepFor))
 	}
 	return o
 }
@@ -171,7 +174,7 @@ func (m *Machine) forget(o *origin) {
 	m.origins[len(m.origins)-1] = nil
 	m.origins = m.origins[:len(m.origins)-1]
 	delete(m.byLife, o.life)
-	if m.isOwed(o.life) { // or its delivered broadcasts would be told as missing
+	if o.next > 0 && m.isOwed(o.life) { // or its delivered broadcasts would be told as missing
 		m.endings[o.name] = ending{epoch: o.epoch}
 	}
 }
@@ -222,7 +225,7 @@ func (m *Machine) hearOne(o *origin, b *wire.Broadcast, via *wire.Member, repair
 		return
 	}
 	m.stats.Received++
-	m.lastNews = m.now
+	m.lastNews, o.adopted = m.now, false
 	known := o.next > 0 || o.held > 0
 	it := m.newItem(o, b, via)
 	it.silent = repair

@@ -54,6 +54,9 @@ func (m *Machine) Broadcast(now time.Duration, channel, key string, payload []by
 	m.keep(it)
 	m.enqueue(it)
 	m.updateMark(o)
+	if m.firstMet == 0 && m.cfg.Members.Len() <= 1 { // it is for no member, so none has to be told of it
+		o.last -= m.cfg.ForgetAfter
+	}
 	return Queued
 }
 

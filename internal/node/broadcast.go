@@ -24,7 +24,7 @@ func newBroadcasts(c *Config, members *core.Machine, now time.Duration) *broadca
 	return broadcast.New(broadcast.Config{
 		Members: members, Interval: interval, Fanout: m.GossipFanout, RetransmitMult: m.RetransmitMult,
 		MessageSize: m.MessageSize, PacketBytes: m.PacketBytes, Streams: m.Streams, Identified: m.Identified,
-		Limits: c.Broadcasts,
+		ForgetAfter: m.ForgetAfter, Limits: c.Broadcasts,
 	}, now)
 }
 

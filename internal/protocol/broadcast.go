@@ -20,6 +20,8 @@ import (
 //     comes a bit for each number from Seq on, the lowest bit of each byte
 //     first. Seq is 0 if the sender asks where to begin. Then the varint is the
 //     number of milliseconds for which it has known Origin, or 0 if for long.
+//     If Origin is not live, Key is the number of milliseconds since its last
+//     broadcast, in decimal.
 
 // IsVoid reports whether b only shows that nothing is missing at its Seq.
 func IsVoid(b *wire.Broadcast) bool { return b.Channel == "" && b.Size == 0 && len(b.Payload) == 0 }

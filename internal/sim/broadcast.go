@@ -12,6 +12,7 @@ func (s *Sim) withBroadcasts(n *Node, cfg core.Config) {
 	n.B = broadcast.New(broadcast.Config{
 		Members: n.M, Interval: cfg.GossipInterval, Fanout: cfg.GossipFanout, RetransmitMult: cfg.RetransmitMult,
 		MessageSize: cfg.MessageSize, PacketBytes: cfg.PacketBytes, Streams: cfg.Streams, Limits: s.Broadcasts,
+		ForgetAfter: cfg.ForgetAfter,
 	}, s.now)
 }
 

@@ -108,7 +108,7 @@ func TestBroadcastsOfStrangersAreRefused(t *testing.T) {
 }
 
 // Each broadcast is sent λ·log n times, not to the member that it came from, and less
-// often if others send it back.
+// often if others send it back while many wait.
 func TestBroadcastsArePassedOn(t *testing.T) {
 	b := newBench(t)
 	b.meet("b", "c", "d", "e", "f")
@@ -134,13 +134,16 @@ func TestBroadcastsArePassedOn(t *testing.T) {
 	if len(to[addr("b")])+len(to[addr("c")]) != 0 || len(to[addr("d")]) == 0 {
 		t.Errorf("passed on to %v", to)
 	}
-	b.broadcast("chat", "", []byte("again"))
-	b.until(b.now) // three are sent
-	for range 3 {
-		b.push("d", wire.Broadcast{Origin: "self", Epoch: 1, Seq: 2, Channel: "chat", Payload: []byte("again")})
+	const many = 20
+	for range many {
+		b.broadcast("chat", "", []byte("again"))
 	}
-	if to := passed(b.until(b.now + time.Second)); len(to) != 0 || b.m.Stats().Waiting != 0 {
-		t.Errorf("what all know is sent to %v", to)
+	b.until(b.now) // each is sent three times
+	for seq := range uint64(3 * many) {
+		b.push("d", wire.Broadcast{Origin: "self", Epoch: 1, Seq: 2 + seq/3, Channel: "chat", Payload: []byte("again")})
+	}
+	if waiting := b.m.Stats().Waiting; waiting != 8 {
+		t.Errorf("%d of %d wait after others have sent them back, want 8", waiting, many)
 	}
 }
 

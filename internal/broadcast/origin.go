@@ -251,8 +251,14 @@ func (m *Machine) hearOne(o *origin, b *wire.Broadcast, via *wire.Member, repair
 	}
 }
 
-// hearAgain counts a repeated broadcast as sent: its sender would have been one
-// of the members to send it to (the feedback of Demers et al. 1987).
+// fewQueued is the number of queued broadcasts up to which each is sent as often
+// as passLimit says.
+const fewQueued = 8
+
+// hearAgain counts a repeated broadcast as sent if many wait: its sender would
+// have been one of the members to send it to (the feedback of Demers et al.
+// 1987). That saves a third of the bytes, but the pushes then miss 2 members in
+// 100 instead of 2 in 1000, and those wait for a comparison.
 func (m *Machine) hearAgain(o *origin, seq uint64, via *wire.Member) {
 	m.stats.Duplicates++
 	it := o.at(seq)
@@ -262,7 +268,7 @@ func (m *Machine) hearAgain(o *origin, seq uint64, via *wire.Member) {
 	if it.missing {
 		it.via = via.Name
 	}
-	if it.queued {
+	if it.queued && m.queue.len > fewQueued {
 		m.queue.count(it, m.passLimit())
 	}
 }

@@ -45,6 +45,21 @@ func (m *Machine) enqueue(it *item) {
 	}
 }
 
+// Repeat queues the broadcasts again that came since a time, because the packets
+// with them were lost.
+func (m *Machine) Repeat(now, since time.Duration) {
+	m.begin(now)
+	for it := m.kept.oldest; it != nil; it = it.newer {
+		if it.came < since || it.silent || it.missing || it.lost {
+			continue
+		}
+		if it.queued {
+			m.queue.remove(it)
+		}
+		m.enqueue(it)
+	}
+}
+
 // push sends the queued broadcasts to a few members.
 func (m *Machine) push() {
 	if m.now < m.nextPush {

@@ -93,7 +93,7 @@ func (n *Node) finishBroadcasts(ctx context.Context) {
 	for {
 		var space <-chan struct{}
 		err := n.do(ctx, func(now time.Duration) {
-			if !n.broadcasts.Settled(now) {
+			if !n.broadcasts.Settled(now) || n.paths.check.name != "" { // they may have to be repeated
 				space = n.awaitQueue()
 			}
 		})

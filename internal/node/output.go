@@ -41,7 +41,7 @@ func (n *Node) transmit(packets []core.Packet, in *inbound) {
 			w := n.waiters[p.Msg.Seq]
 			n.port.dial(w.ctx, w.dialTime, p)
 		default:
-			if err := n.port.send(p, i, in != nil && in.unknown); err != nil {
+			if err := n.sendPacket(p, i, in != nil && in.unknown); err != nil {
 				n.notSent(p.Msg, err)
 			}
 		}

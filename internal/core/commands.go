@@ -70,11 +70,10 @@ func (m *Machine) Rejoin(now time.Duration, addr string) uint32 {
 
 // Knock asks whether a node runs at an address. It costs one packet, while a
 // stream to a silent address takes seconds. A response causes the event Knocked
-// with the returned number. The Machine keeps nothing about it. The packet is a
-// Compare with the digests, whose length decides how long the response may be.
-func (m *Machine) Knock(now time.Duration, addr string, digests []byte) uint32 {
+// with the returned number. The Machine keeps nothing about it.
+func (m *Machine) Knock(now time.Duration, addr string) uint32 {
 	m.begin(now)
-	return m.antiEntropy.knock(addr, digests)
+	return m.antiEntropy.knock(addr, m.nextSeq())
 }
 
 // Abandon ends a join without an event.

@@ -159,8 +159,10 @@ func (a *antiEntropy) retractOversized(from Path, reply *wire.Message) {
 func (a *antiEntropy) receiveComparison(from Path, msg *wire.Message) {
 	c := &a.comparison
 	if c.seq == 0 || msg.Seq != c.seq || c.seq != c.salt {
-		a.stats.MessagesLate++
-		a.out.event(Event{Kind: Knocked, Seq: msg.Seq}) // if it is the response to a Knock
+		if !a.receiveKnocked(msg.Seq) {
+			a.stats.MessagesLate++
+			a.out.event(Event{Kind: Knocked, Seq: msg.Seq}) // if it is the response to a Knock
+		}
 		return
 	}
 	if msg.Sender.Name != c.name { // another process has the address now, perhaps of another cluster

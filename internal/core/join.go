@@ -15,6 +15,7 @@ type join struct {
 	addr     string
 	packets  bool   // by pages in packets, and not over a stream
 	tries    int    // number of requests for this page in packets
+	heard    bool   // the other node has answered a packet
 	deferred bool   // the other member was too busy
 	periodic bool   // started by the Machine, so no event reports its end
 	isNews   bool   // other members may not know the received updates
@@ -67,10 +68,33 @@ func (a *antiEntropy) joinTime(j *join) time.Duration {
 }
 
 // knock sends a Compare that belongs to no comparison, and returns its number.
-func (a *antiEntropy) knock(addr string, digests []byte) uint32 {
+func (a *antiEntropy) knock(addr string, seq uint32) uint32 {
 	msg := a.out.newPacket(addr, protocol.Compare)
-	msg.Seq, msg.Payload = a.nextSeq(), digests
-	return msg.Seq
+	msg.Seq, msg.Payload = seq, KnockDigests
+	return seq
+}
+
+// KnockDigests is the payload of a knock. A response has at most three times the
+// size of its request, so this leaves room for the longest name, also after
+// compression. It is read-only.
+var KnockDigests = func() []byte {
+	digests := make([]byte, 128)
+	for i := range digests {
+		digests[i] = byte(i)
+	}
+	return digests
+}()
+
+// receiveKnocked goes on with the join whose knock was answered, and reports
+// whether there is one.
+func (a *antiEntropy) receiveKnocked(seq uint32) bool {
+	i := a.joins.find(seq, false)
+	if i >= 0 && !a.joins.pending[i].heard {
+		j := &a.joins.pending[i]
+		j.heard, j.tries, j.endAt = true, 0, max(j.endAt, a.now+maxPageTries*a.ProbeTimeout)
+		a.sendSync(j)
+	}
+	return i >= 0
 }
 
 // startJoin starts an exchange of member lists that ends with an event.
@@ -96,24 +120,35 @@ func (a *antiEntropy) abandon(seq uint32) {
 }
 
 func (a *antiEntropy) sendSync(j *join) {
-	a.stats.Syncs++
-	msg := a.out.newMessage(j.addr, protocol.Sync, !j.packets)
-	msg.Seq, *protocol.FirstRow(msg) = j.seq, j.theirRow
 	if !j.packets {
 		j.retryAt = a.now + 2*a.ProbeTimeout
-		a.addTable(msg)
+		a.addTable(a.newSync(j))
 		return
 	}
 	j.retryAt = a.now + a.ProbeTimeout
 	if j.tries++; a.cfg.Streams && j.tries >= maxPageTries {
 		j.retryAt = noDeadline
 	}
+	// Across a cut in one direction, the other node would list members that it
+	// does not reach, and count them for its majority.
+	if a.cfg.Streams && !j.heard && !j.periodic && !a.FewStreams {
+		a.knock(j.addr, j.seq)
+		return
+	}
+	msg := a.newSync(j)
 	j.nextRow = a.addPage(msg, j.ourRow)
 	if j.theirRow == 0 {
 		if short := a.cfg.PacketBytes/maxAmplification + 1 - a.cfg.MessageSize(msg); short > 0 {
 			msg.Payload = padding[:min(short, len(padding))]
 		}
 	}
+}
+
+func (a *antiEntropy) newSync(j *join) *wire.Message {
+	a.stats.Syncs++
+	msg := a.out.newMessage(j.addr, protocol.Sync, !j.packets)
+	msg.Seq, *protocol.FirstRow(msg) = j.seq, j.theirRow
+	return msg
 }
 
 // maxPageTries is the maximum number of requests for a page in packets while a

@@ -23,7 +23,7 @@ func (m *Machine) accept(from Path, msg *wire.Message) bool {
 	if msg.Sender.Name == m.cfg.Name {
 		if msg.Sender.Epoch == m.table.epoch() {
 			m.stats.MessagesReflected++
-			if msg.Kind == protocol.Sync { // no other node will respond
+			if msg.Kind == protocol.Sync || msg.Kind == protocol.Compare { // no other node will respond
 				m.antiEntropy.failJoin(from, msg.Seq, "")
 			}
 		} else {
@@ -75,7 +75,7 @@ func (m *Machine) accept(from Path, msg *wire.Message) bool {
 // gets a response or the join fails, so that neither waits for the timeout.
 func (m *Machine) receiveFromNamesake(from Path, msg *wire.Message) {
 	switch msg.Kind {
-	case protocol.Sync:
+	case protocol.Sync, protocol.Compare: // a join in packets begins with a knock
 		m.out.newResponse(from, protocol.SyncReply).Seq = msg.Seq
 	case protocol.SyncReply:
 		m.antiEntropy.failJoin(from, msg.Seq, m.cfg.Name)

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/swim-go/swim/internal/core"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/wire"
 )
@@ -47,7 +48,7 @@ func (n *Node) nameAt(ctx context.Context, addr string, dialTime time.Duration) 
 		n.runOnce(func() {
 			a := answer{err: errNotReturned}
 			defer func() { answers <- a }()
-			request := &wire.Message{Kind: protocol.Compare, Sender: n.directory.Sender(), Payload: knockDigests}
+			request := &wire.Message{Kind: protocol.Compare, Sender: n.directory.Sender(), Payload: core.KnockDigests}
 			response, err := n.port.ask(ctx, dialTime, addr, request)
 			if a.err = err; err == nil {
 				a.by = strings.Clone(response.Sender.Name)
@@ -78,21 +79,10 @@ func (n *Node) nameAt(ctx context.Context, addr string, dialTime time.Duration) 
 // knock asks whether a node runs at addr. The answer has its name.
 func (n *Node) knock(ctx context.Context, addr string, responded chan<- answer) error {
 	return n.input(ctx, func(now time.Duration) {
-		seq := n.machine.Knock(now, addr, knockDigests)
+		seq := n.machine.Knock(now, addr)
 		n.waiters.add(seq, waiter{ended: responded})
 		time.AfterFunc(knocks*max(knockInterval, n.cfg.Machine.ProbeTimeout), func() {
 			_ = n.do(n.context, func(time.Duration) { n.waiters.remove(seq) })
 		})
 	})
 }
-
-// knockDigests is the payload of a comparison that only asks for a response. In a
-// packet, that has at most three times the size of its request, so this leaves
-// room for the longest name, also after compression. It is read-only.
-var knockDigests = func() []byte {
-	digests := make([]byte, 128)
-	for i := range digests {
-		digests[i] = byte(i)
-	}
-	return digests
-}()

@@ -167,12 +167,7 @@ var traceCommands = []traceAction{
 	(*tracer).send, (*tracer).sendReliable, (*tracer).ping, (*tracer).join, (*tracer).watch,
 	(*tracer).move, (*tracer).setMeta, (*tracer).setToken, (*tracer).setFailureTiming,
 	(*tracer).renew, (*tracer).checkAddress, (*tracer).share,
-	func(t *tracer, n *Node) {
-		knock := func(m *core.Machine, now time.Duration, addr string) uint32 {
-			return m.Knock(now, addr, make([]byte, 2))
-		}
-		ask(t, n, knock, "Knock", t.anyAddr())
-	},
+	func(t *tracer, n *Node) { ask(t, n, (*core.Machine).Knock, "Knock", t.anyAddr()) },
 	func(t *tracer, n *Node) { t.request(n, protocol.Visit, t.anyName()) },
 	func(t *tracer, n *Node) { doWith(t, n, (*core.Machine).SetAckPayload, "SetAckPayload", t.payload()) },
 	func(t *tracer, n *Node) { doWith(t, n, (*core.Machine).Resumed, "Resumed", t.upTo(time.Second)) },

@@ -146,14 +146,14 @@ func (m *Machine) setState(ref wire.Ref, u *wire.Update, reason protocol.Reason,
 	}
 	if !protocol.Live(after.State) || after.Epoch != before.Epoch {
 		delete(m.untold, ref)
-	} else if seen.State == wire.Failed && after.Incarnation > before.Incarnation && private != wire.Failed {
+	} else if before.State == wire.Failed {
 		m.oweVerdict(ref, before.Incarnation, m.in.sender == after.Name || m.table.row(ref).flags.has(declared))
 	}
 	m.reportChange(ref, &before, &seen, reason, by)
 	news := wire.Update{Member: after, From: from, Age: u.Age, Cause: u.Cause}
 	if after.State == wire.Alive {
 		if news.Cause = 0; private == wire.Suspect {
-			news.Cause = wire.Silent // see privateAfter
+			news.Cause = wire.Silent // see needsAnswer
 			m.askSoon(ref)
 		}
 	}
@@ -208,7 +208,7 @@ func (m *Machine) claim(ref wire.Ref) wire.Update {
 	}
 	u := m.table.claim(ref, m.now)
 	if u.State == wire.Alive && m.table.row(ref).private != 0 {
-		u.Cause = wire.Silent // see privateAfter
+		u.Cause = wire.Silent // see needsAnswer
 	}
 	if u.State == wire.Suspect {
 		if s := m.suspicions.of(ref); s != nil {

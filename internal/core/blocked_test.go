@@ -44,7 +44,7 @@ func TestBlockedNodesAccuseNoOther(t *testing.T) {
 	}
 	rate := float64(pings()-before) / size / (s.Now() - began).Seconds()
 	t.Logf("each node sends %.2f pings a second", rate)
-	if rate > 25 { // a roll call every 3 s
+	if rate > 8 { // most are the roll calls of the stalled ones
 		t.Errorf("each node sends %.2f pings a second", rate)
 	}
 }

@@ -93,11 +93,6 @@ func (m *Machine) show(ref wire.Ref, s wire.State, reason protocol.Reason) {
 
 // privateAfter returns the private state of a member whose row is about to
 // become equal to an update. before is the row until now.
-//
-// Where a cut is in one direction, news still comes from the other side. So a
-// node in a minority needs an answer from each member that returns. The others
-// save those packets. Such a member is passed on as alive with a Cause, so that a
-// node that does not know it yet asks as well.
 func (m *Machine) privateAfter(ref wire.Ref, before *wire.Member, u *wire.Update) wire.State {
 	r := m.table.row(ref)
 	switch {
@@ -111,8 +106,23 @@ func (m *Machine) privateAfter(ref wire.Ref, before *wire.Member, u *wire.Update
 		return wire.Suspect
 	case u.State != wire.Alive || r.present() == 1:
 		return 0
-	case before.State == 0 && u.Cause != 0, m.table.inMinority() && (before.State != 0 || !m.in.answer):
+	case m.needsAnswer(before.State != 0, u):
 		return wire.Suspect
 	}
 	return 0
+}
+
+// needsAnswer reports whether a member that joins or returns has to answer before
+// it counts. Where a cut is in one direction, news still comes from the other
+// side. A node that has nearly all members saves those packets, since one more
+// decides no majority. A member that has to answer is passed on with a Cause.
+func (m *Machine) needsAnswer(known bool, u *wire.Update) bool {
+	vouched := m.in.answer || m.in.from != wire.Self && m.table.row(m.in.from).present() == 1
+	switch {
+	case !known && u.Cause != 0:
+		return true
+	case m.table.inMinority():
+		return known || !m.in.answer
+	}
+	return m.table.missesQuarter() && (u.Cause != 0 || !vouched)
 }

@@ -163,9 +163,8 @@ func TestJoinInPackets(t *testing.T) {
 		if !b.only(protocol.Sync).Stream {
 			t.Fatal("a join begins with a packet")
 		}
-		page := b.next(protocol.Sync)
-		if page.Stream || page.at != time.Second {
-			t.Fatalf("%+v", page)
+		if knock := b.answerKnock(); knock.Stream || knock.at != time.Second || b.only(protocol.Sync).Stream {
+			t.Fatalf("%+v, then %v", knock, describe(b.packets))
 		}
 		b.receiveFrom(core.Path{Addr: addr("seed"), Stream: streams}, "seed", wire.Message{
 			Kind: protocol.SyncReply, Seq: id, Updates: []wire.Update{claim("seed", 0, wire.Alive, "")},
@@ -176,14 +175,22 @@ func TestJoinInPackets(t *testing.T) {
 	}
 }
 
+// answerKnock responds to the next knock as the seed.
+func (b *bench) answerKnock() sent {
+	b.t.Helper()
+	knock := b.next(protocol.Compare)
+	b.receive("seed", wire.Message{Kind: protocol.Comparison, Seq: knock.Msg.Seq})
+	return knock
+}
+
 // A seed that responds neither to a stream nor to packets gets few of those, and
 // the join ends with the stream.
 func TestSilentSeed(t *testing.T) {
 	b := newBench(t)
 	id := b.m.Join(b.now, addr("seed"))
 	b.collect()
-	if pages := of(protocol.Sync, plain(b.until(10*time.Second))); len(pages) != 4 {
-		t.Errorf("%d packets", len(pages))
+	if all := plain(b.until(10 * time.Second)); len(all) != 4 || len(of(protocol.Compare, all)) != 4 {
+		t.Errorf("%v, want four knocks and no list", describe(all))
 	}
 	if b.m.StreamFailed(b.now, id) {
 		t.Error("the join goes on")
@@ -238,7 +245,7 @@ func TestMessageInPacket(t *testing.T) {
 func TestSlowStreamAfterPage(t *testing.T) {
 	b := newBench(t)
 	id := b.m.Join(b.now, addr("seed"))
-	b.next(protocol.Sync)
+	b.answerKnock()
 	page := wire.Message{Kind: protocol.SyncReply, Seq: id, Updates: []wire.Update{claim("seed", 0, wire.Alive, "")}}
 	*protocol.NextRow(&page) = 1
 	b.receive("seed", page)

@@ -14,8 +14,7 @@ import (
 // Majority meanwhile.
 //
 // A quiet cluster has no roll calls. A node calls the roll when its probe of an
-// alive member fails, when its probes have become too rare to show a cut, and
-// after a pause. It pings all members, then again and through relays. Those that
+// alive member fails, and after a pause. It pings all members, then again and through relays. Those that
 // stay silent are suspect to its users, and get a probe. If that is more than the
 // one suspect, the members that have answered call the roll too. Every cut
 // separates two neighbours on the ring, so it is noticed on both sides.
@@ -26,11 +25,12 @@ type rollCall struct {
 	calls []call
 	next  time.Duration // the time for the next tries
 	seq   uint32        // of the latest tries
-	// due is the time for the next roll call. Answered probes put it off.
+	// due is the time for the next roll call if one is wanted, and otherwise for a
+	// call of the neighbour, which answered probes put off.
 	due       time.Duration
 	last      time.Duration // the start of the last one
 	lastProbe time.Duration // the start of the last answered probe
-	wanted    bool          // there is a sign of a cut, so it is not put off
+	wanted    bool          // there is a sign of a cut
 	// more reports that members with a private state may wait for a call.
 	more   bool
 	sample sample
@@ -42,6 +42,7 @@ type call struct {
 	seq     uint32 // of its first ping; answers to earlier requests are too old
 	tries   int
 	sampled bool
+	scout   bool // its silence is a sign of a cut
 }
 
 // sample counts the calls that stand for all members.
@@ -93,7 +94,7 @@ func (m *Machine) noteCalm(began time.Duration) {
 // wantRollCall starts a roll call now, or calmPeriods after the last one.
 func (m *Machine) wantRollCall() {
 	if c := &m.rollCall; c.due != noDeadline {
-		c.due, c.wanted = min(c.due, max(m.now, c.last+calmPeriods*m.ProbeInterval)), true
+		c.due, c.wanted = max(m.now, c.last+calmPeriods*m.ProbeInterval), true
 	}
 }
 
@@ -148,17 +149,33 @@ func (m *Machine) advanceRollCall() {
 		c.next, c.seq = noDeadline, m.nextSeq()
 		m.endCalls()
 		for i := range c.calls {
-			c.calls[i].tries++
-			m.sendCall(c.calls[i].ref, c.seq, c.calls[i].tries == callTries-1)
-			m.relayCall(c.calls[i].ref)
+			k := &c.calls[i]
+			if k.tries++; k.scout && k.tries == callTries-1 {
+				m.wantRollCall()
+			}
+			m.sendCall(k.ref, c.seq, k.tries == callTries-1)
+			m.relayCall(k.ref)
 			c.next = m.now + m.ProbeInterval/2
 		}
 		m.callPrivate()
 	}
-	if m.now >= c.due {
-		if c.last, c.due, c.wanted = m.now, m.now+calmPeriods*m.ProbeInterval, false; !m.savesCalls() {
-			m.callRoll()
-		}
+	if m.now < c.due {
+		return
+	}
+	c.due = m.now + calmPeriods*m.ProbeInterval
+	if !c.wanted {
+		m.callNeighbour()
+	} else if c.last, c.wanted = m.now, false; !m.savesCalls() {
+		m.callRoll()
+	}
+}
+
+// callNeighbour does what the probes of a slow node are too rare for.
+func (m *Machine) callNeighbour() {
+	c := &m.rollCall
+	if ref := m.neighbour.find(&m.table); ref != wire.Self && !c.has(ref) && len(c.calls) < maxCalls {
+		m.startCall(ref, false)
+		c.calls[len(c.calls)-1].scout = true
 	}
 }
 

@@ -259,6 +259,9 @@ func (t *table) setPrivate(ref wire.Ref, s wire.State) {
 // inMinority reports whether the users see at most half of the cluster alive.
 func (t *table) inMinority() bool { return 2*(t.present+1) <= t.peak+1 }
 
+// missesQuarter reports whether they see at most three quarters.
+func (t *table) missesQuarter() bool { return 4*(t.present+1) <= 3*(t.peak+1) }
+
 // setRefuses records whether the port of a member refuses connections.
 func (t *table) setRefuses(ref wire.Ref, refuses bool) { t.rows[ref].refuses = refuses }
 

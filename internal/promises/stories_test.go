@@ -21,6 +21,11 @@ var stories = map[string]string{
 	"the last of 2 leaves":         "nodes=2; 0s kill a=1; 0s leave a=0",
 	"the last of 5 leaves":         "nodes=5; 0s kill a=1-4; 0s leave a=0",
 	"broadcasts during a long cut": "nodes=3; 5s cut a=0-1 b=2 for=61s; 6s broadcast a=0 for=4ms every=1ms",
+
+	"a join across a one-way cut":      "nodes=2; 15s one-way a=0 b=1 for=48s; 38s vanish a=0-1; 39s start-new a=0-1",
+	"a deaf member contacts its seeds": "nodes=3 places=3 discover; 25s one-way a=1-2 b=0 for=1m38s; 38s meta a=0 n=10; 39s vanish a=2",
+	"a newcomer beyond a one-way cut":  "nodes=2 places=4; 12s start-new a=2; 23s one-way a=0-1 b=2-3 for=23s; 38s start-new a=3",
+	"a pause hides a vanished host":    "nodes=2; 4s pause a=1 for=11s; 4s vanish a=0",
 }
 
 func TestStories(t *testing.T) {

@@ -1,6 +1,7 @@
 package node
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"slices"
@@ -82,7 +83,9 @@ func TestCauseOfFailure(t *testing.T) {
 		{true, syscall.EADDRNOTAVAIL, core.Crowded},
 		{true, syscall.EADDRINUSE, core.Crowded},
 		{true, syscall.ECONNRESET, core.Dropped},
-		{true, errUnanswered, core.Dropped},
+		{true, errRejected, core.Dropped},
+		{true, errUnanswered, core.GivenUp},
+		{true, dialError{context.DeadlineExceeded}, core.GivenUp},
 	} {
 		f := failure{stream: test.stream, err: fmt.Errorf("wrapped: %w", test.err)}
 		if got := f.cause(); got != test.want {

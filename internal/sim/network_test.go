@@ -16,6 +16,7 @@ import (
 func pair() (s *Sim, a, b *Node) {
 	s = New(1)
 	s.Params.ProbeInterval, s.Params.SyncInterval = 1000*time.Hour, 0
+	s.Params.PauseGrace = 0 // so that the only input about a stream is its end
 	return s, s.Start("a"), s.Start("b")
 }
 

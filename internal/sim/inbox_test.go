@@ -83,7 +83,7 @@ func TestTimersWaitForInbox(t *testing.T) {
 		s.Freeze(n)
 		s.Run(s.Now() + 10*time.Second)
 		s.ReceiveTime = 100 * time.Millisecond
-		waiting, received, ticks, before := len(n.inbox.loads), 0, 0, 0
+		waiting, received, ticks, before := len(n.inbox.loads), -1, 0, 0 // the first input is Resumed
 		s.OnInput = func(x *Node, ticked bool) {
 			switch {
 			case x != n:

@@ -67,7 +67,7 @@ func TestOrderAfterAFreeze(t *testing.T) {
 			}
 		}
 		s.Release(n)
-		if len(before) < 2 || before[0] != timersFirst {
+		if len(before) < 3 || before[1] != timersFirst { // after Resumed
 			t.Errorf("timers first %v: of the inputs these came before any packet: %v", timersFirst, before)
 		}
 	}

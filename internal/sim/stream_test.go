@@ -122,7 +122,7 @@ func TestStreamEndsWhileItsOpenerIsFrozen(t *testing.T) {
 		}})
 		s.Freeze(a)
 		s.Run(time.Minute)
-		if len(a.inbox.loads) != 1 || (a.inbox.loads[0].result == expired) == answered {
+		if len(a.inbox.loads) != 1 || (a.inbox.loads[0].result == noResult) != answered {
 			t.Fatalf("answered %v: %d loads wait", answered, len(a.inbox.loads))
 		}
 		inputs := 0

@@ -128,11 +128,17 @@ func (t *tracer) soon(n *Node, most time.Duration, fn func()) {
 
 // causes has all reasons for which a request is not sent. Their order is part
 // of the trace.
-var causes = []core.Cause{core.Dropped, core.Unrouted, core.Crowded, core.PortClosed}
+var causes = []core.Cause{core.Dropped, core.Unrouted, core.Crowded, core.PortClosed, core.GivenUp}
 
-// failSend reports the requests of a failing host as not sent.
+// failSend reports the requests of a failing host as not sent, and some pings
+// over streams as accepted.
 func (t *tracer) failSend(n *Node, p *core.Packet) {
 	h, kind, seq := t.host(n.Name), p.Msg.Kind, p.Msg.Seq
+	if p.Stream && kind == protocol.Ping && t.oneIn(4) {
+		t.soon(n, time.Millisecond, func() {
+			t.do(n, func(m *core.Machine, now time.Duration) { m.Accepted(now, seq) }, "Accepted", seq)
+		})
+	}
 	if t.s.now >= h.failing || p.Reply || seq == 0 || h.cause == core.PortClosed && !p.Stream || t.oneIn(8) {
 		return
 	}

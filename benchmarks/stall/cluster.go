@@ -184,7 +184,7 @@ func (c *cluster) agree(ctx context.Context) (time.Duration, error) {
 	since := time.Time{}
 	for {
 		switch {
-		case !c.allLive():
+		case c.missing() != "":
 			since = time.Time{}
 		case since.IsZero():
 			since = time.Now()
@@ -195,20 +195,23 @@ func (c *cluster) agree(ctx context.Context) (time.Duration, error) {
 		case <-c.changed:
 		case <-time.After(quiet / 10):
 		case <-ctx.Done():
-			return 0, fmt.Errorf("no agreement: %w", ctx.Err())
+			return 0, fmt.Errorf("no agreement, %s: %w", c.missing(), ctx.Err())
 		}
 	}
 }
 
-func (c *cluster) allLive() bool {
+// missing describes a process that does not see all as live, or returns "".
+func (c *cluster) missing() string {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for _, p := range c.processes {
-		if len(p.live) != len(c.processes) {
-			return false
+		for _, q := range c.processes {
+			if !p.live[q.name] {
+				return p.name + " misses " + q.name
+			}
 		}
 	}
-	return true
+	return ""
 }
 
 // end ends all processes of the cluster.

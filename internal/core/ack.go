@@ -16,10 +16,9 @@ func (m *Machine) receiveAck(from Path, msg *wire.Message) {
 	if !from.Stream {
 		m.notePackets(m.in.from, false)
 	}
-	m.untold.noteAck(m.in.from, msg.Seq)
-	called := m.ackCall(msg)
+	told, called := m.untold.noteAck(m.in.from, msg.Seq), m.ackCall(msg)
 	if !m.ackProbe(from, msg) && !m.ackRelay(msg) && !m.departure.receiveAck(msg) && !m.messages.receiveAck(from, msg) &&
-		!called && msg.Seq < protocol.FirstWatchSeq {
+		!told && !called && msg.Seq < protocol.FirstWatchSeq {
 		m.noteLate(from, msg.Seq)
 	}
 }

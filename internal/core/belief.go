@@ -126,7 +126,7 @@ func (m *Machine) setState(ref wire.Ref, u *wire.Update, reason protocol.Reason,
 	}
 	seen, private := before, m.privateAfter(ref, &before, u)
 	seen.State = cmp.Or(m.table.row(ref).private, before.State)
-	m.table.setPrivate(ref, private)
+	m.table.setPrivate(ref, 0)
 	if protocol.Live(u.State) {
 		m.table.set(ref, u, m.now)
 	} else {
@@ -134,6 +134,7 @@ func (m *Machine) setState(ref wire.Ref, u *wire.Update, reason protocol.Reason,
 		m.scheduleSweep()
 		m.scheduleReconnect()
 	}
+	m.table.setPrivate(ref, private)
 	after := m.table.member(ref)
 	m.stats.ClaimsApplied++
 
@@ -145,17 +146,19 @@ func (m *Machine) setState(ref wire.Ref, u *wire.Update, reason protocol.Reason,
 		m.suspicions.remove(ref)
 	}
 	if !protocol.Live(after.State) || after.Epoch != before.Epoch {
-		delete(m.untold, ref)
+		m.untold.remove(ref)
 	} else if before.State == wire.Failed {
 		m.oweVerdict(ref, before.Incarnation, m.in.sender == after.Name || m.table.row(ref).flags.has(declared))
 	}
 	m.reportChange(ref, &before, &seen, reason, by)
 	news := wire.Update{Member: after, From: from, Age: u.Age, Cause: u.Cause}
 	if after.State == wire.Alive {
-		if news.Cause = 0; private == wire.Suspect {
+		if news.Cause = 0; private != 0 {
 			news.Cause = wire.Silent // see needsAnswer
-			m.askSoon(ref)
 		}
+	}
+	if private != 0 && private != after.State {
+		m.askSoon(ref)
 	}
 	if spread {
 		m.gossip.disseminate(news)

@@ -162,5 +162,6 @@ func (m *Machine) Resumed(now, pause time.Duration) {
 	m.begin(now)
 	m.health.NotePause(pause)
 	m.refutation.notePause(pause)
+	m.recent.notePause(&m.env, pause)
 	m.callAfterPause(pause)
 }

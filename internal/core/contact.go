@@ -1,6 +1,8 @@
 package core
 
 import (
+	"time"
+
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/wire"
 )
@@ -11,17 +13,42 @@ import (
 // The rows say what the cluster believes. The users of this node may see a worse,
 // private state, which no other node is told: a member is suspect to them if it
 // has missed a roll call (rollcall.go), and failed if this node has given up
-// all (solitude.go). Only an answer of the member ends that. So Majority can count
+// all (solitude.go) or doubts its return. Only an answer of the member ends that. So Majority can count
 // the members that the users see as alive.
 
-// isAnswer reports whether a message shows that its sender hears this node. A
-// stream needs both directions.
-func isAnswer(from Path, msg *wire.Message) bool {
+// isAnswer reports whether a message shows that its sender hears this node, and
+// did so lately: a paused process responds to old pings, and finds old streams.
+func (m *Machine) isAnswer(from Path, msg *wire.Message) bool {
 	switch msg.Kind {
-	case protocol.Ack, protocol.Nack, protocol.SyncReply, protocol.Comparison, protocol.Receipt, protocol.Refusal:
+	case protocol.Ack, protocol.Nack:
+		return m.usedSince(m.recent.seqs[0], msg.Seq)
+	case protocol.SyncReply, protocol.Comparison, protocol.Receipt, protocol.Refusal:
 		return true
 	}
-	return from.Stream
+	return from.Stream && m.now >= m.recent.streamsAt // a stream needs both directions
+}
+
+// recent tells the requests of the last two to four periods from older ones.
+type recent struct {
+	seqs      [2]uint32 // the last numbers before those periods, and before the later half
+	turnAt    time.Duration
+	streamsAt time.Duration // before, streams may have waited for this process
+}
+
+// recentPeriods is the length of such a half.
+const recentPeriods = 2
+
+func (r *recent) advance(e *env) {
+	if e.now >= r.turnAt {
+		r.seqs, r.turnAt = [2]uint32{r.seqs[1], e.seq}, e.now+recentPeriods*e.ProbeInterval
+	}
+}
+
+// notePause makes all that has waited for this process old.
+func (r *recent) notePause(e *env, pause time.Duration) {
+	if pause >= recentPeriods*e.ProbeInterval {
+		r.seqs, r.streamsAt = [2]uint32{e.nextSeq(), e.seq}, e.now+e.ProbeTimeout
+	}
 }
 
 // noteMessage records that a message has arrived from another node.
@@ -29,14 +56,14 @@ func (m *Machine) noteMessage(from Path, msg *wire.Message) {
 	sender := m.in.from
 	m.health.NoteMessage(sender, from.Stream)
 	m.table.setRefuses(sender, false)
-	if m.in.answer = isAnswer(from, msg); m.in.answer {
+	if m.in.answer = m.isAnswer(from, msg); m.in.answer {
 		m.endIsolation()
 	}
 	switch r := m.table.row(sender); {
 	case r.private == 0 || m.solitude.alone:
 	case m.in.answer && (r.private == wire.Failed || !m.rollCall.has(sender)): // otherwise it may be older than the call
 		m.show(sender, 0, protocol.Refuted)
-	case r.private == wire.Failed: // users get no messages from a failed member
+	case r.private == wire.Failed && msg.Kind == protocol.User: // users get no messages from a failed member
 		m.show(sender, wire.Suspect, protocol.ProbeFailed)
 	}
 }
@@ -102,11 +129,13 @@ func (m *Machine) privateAfter(ref wire.Ref, before *wire.Member, u *wire.Update
 		return wire.Failed
 	case m.in.answer && m.in.sender == u.Name && (m.in.newcomer || r.private == 0):
 		return 0
-	case r.private == wire.Suspect && before.Epoch == u.Epoch, m.health.Isolated() && r.present() == 0:
-		return wire.Suspect
-	case u.State != wire.Alive || r.present() == 1:
+	case r.private != 0 && before.Epoch == u.Epoch:
+		return r.private
+	case r.present() == 1 || !m.needsAnswer(before.State != 0, u):
 		return 0
-	case m.needsAnswer(before.State != 0, u):
+	case before.State == wire.Failed || r.private == wire.Failed:
+		return wire.Failed
+	case u.State == wire.Alive:
 		return wire.Suspect
 	}
 	return 0
@@ -118,11 +147,12 @@ func (m *Machine) privateAfter(ref wire.Ref, before *wire.Member, u *wire.Update
 // decides no majority. A member that has to answer is passed on with a Cause.
 func (m *Machine) needsAnswer(known bool, u *wire.Update) bool {
 	vouched := m.in.answer || m.in.from != wire.Self && m.table.row(m.in.from).present() == 1
+	unanswered := u.State == wire.Alive && u.Cause != 0
 	switch {
-	case !known && u.Cause != 0:
+	case m.health.Isolated(), !known && unanswered:
 		return true
 	case m.table.inMinority():
 		return known || !m.in.answer
 	}
-	return m.table.missesQuarter() && (u.Cause != 0 || !vouched)
+	return m.table.missesQuarter() && (unanswered || !vouched)
 }

@@ -60,7 +60,7 @@ func TestEndOfAllOthersIsPrivate(t *testing.T) {
 		t.Errorf("later: isolated %v, %d live members", b.m.Isolated(), b.m.Len())
 	}
 	for i, name := range []string{"b", "c"} {
-		b.receive(name, wire.Message{Kind: protocol.Ack, Seq: 1})
+		b.answer(name)
 		b.until(b.now + time.Second)
 		if b.m.Isolated() || b.m.Len() != i+2 {
 			t.Errorf("after an answer of %s: isolated %v, %d live members", name, b.m.Isolated(), b.m.Len())

@@ -26,14 +26,7 @@ func (r *row) digest() uint64 {
 // one, as pings and acks have it. It is never 0 or [protocol.NoView]. Unsettled
 // members are left out: a new member does not know them.
 func (t *table) digest(withSelf bool) uint32 {
-	sum := t.sum
-	if t.privatelyFailed > 0 {
-		for ref := range t.refs() {
-			if t.unsettled(ref) {
-				sum -= t.rows[ref].digest()
-			}
-		}
-	}
+	sum := t.sum - t.unsettledSum
 	if withSelf {
 		sum += t.selfDigest
 	}

@@ -42,7 +42,7 @@ func TestForgottenMemberHasToRespond(t *testing.T) {
 	b.receive("ghost", wire.Message{Kind: protocol.Ack, Seq: ping.Msg.Seq, Target: "ghost", Updates: told})
 	b.want("ghost", wire.Alive, 0)
 
-	b.receive("x", wire.Message{Kind: protocol.Ack, Seq: 1})
+	b.answer("x")
 	b.gossip("x", claim("left", 0, wire.Left, ""), claim("failed", 0, wire.Failed, "x"))
 	if len(of(protocol.Ping, b.packets))+len(b.events) > 0 {
 		t.Errorf("members that went long ago: %v %+v", describe(b.packets), b.events)

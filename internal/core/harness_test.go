@@ -131,6 +131,12 @@ func (b *bench) gossip(sender string, claims ...wire.Update) {
 	b.receive(sender, wire.Message{Kind: protocol.Gossip, Updates: claims})
 }
 
+// answer passes updates in a message that shows that sender hears this node.
+func (b *bench) answer(sender string, claims ...wire.Update) {
+	b.t.Helper()
+	b.receive(sender, wire.Message{Kind: protocol.Receipt, Seq: 1, Updates: claims})
+}
+
 // receive passes a message from sender, by packet.
 func (b *bench) receive(sender string, msg wire.Message) {
 	b.t.Helper()

@@ -64,7 +64,7 @@ func TestRestartIsAccepted(t *testing.T) {
 	b.gossip("c", claim("b", 100, wire.Failed, "c"))
 	next := claim("b", 0, wire.Alive, "")
 	next.Epoch = 2
-	b.gossip("b", next)
+	b.answer("b", next)
 	b.want("b", wire.Alive, 0)
 
 	b = newBench(t)
@@ -103,7 +103,7 @@ func TestGreatestIncarnationCanBeRefuted(t *testing.T) {
 		observer.gossip("c", accusation)
 		observer.want("self", wire.Failed, at)
 		answer := wire.Update{Member: accused.m.Local()}
-		observer.gossip("self", answer)
+		observer.answer("self", answer)
 		if m := observer.held("self"); m.State != wire.Alive || m != answer.Member {
 			t.Errorf("accused at %d it says %+v, and is believed to be %+v", at, answer.Member, m)
 		}
@@ -302,7 +302,8 @@ func TestOrderOfUpdatesDoesNotMatter(t *testing.T) {
 					best = u.Member
 				}
 			}
-			m1, m2 := one.held(name), other.held(name)
+			m1, _ := one.m.Peer(name)
+			m2, _ := other.m.Peer(name)
 			if m1 != best || m2 != best {
 				t.Fatalf("seed %d: %+v and %+v, want %+v", seed, m1, m2, best)
 			}

@@ -149,7 +149,7 @@ func TestLifeguardHealthStretchesProbes(t *testing.T) {
 		}
 		for b.state("b") == wire.Alive {
 			b.until(b.m.Deadline())
-			b.receive("c", wire.Message{Kind: protocol.Ack, Seq: 1}) // this node is not isolated
+			b.answer("c") // this node is not isolated
 		}
 		if verdict := b.now - ping.at; verdict != (lhm+1)*time.Second {
 			t.Errorf("LHM %d: the verdict falls after %v", lhm, verdict)

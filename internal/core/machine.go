@@ -37,6 +37,7 @@ type Machine struct {
 	outage     outage
 	hearsay    hearsay
 	untold     untold
+	recent     recent
 	rollCall   rollCall
 	solitude   solitude
 	reconnects reconnects
@@ -63,6 +64,7 @@ func New(cfg Config, now time.Duration) *Machine {
 	// A random phase, so that nodes that started together do not probe at
 	// the same time.
 	m.probes = probes{next: now + m.jitter(cfg.ProbeInterval)}
+	m.recent.seqs = [2]uint32{m.seq, m.seq}
 	m.gossip = newGossip(e, t, out, &m.health, m)
 	m.antiEntropy = newAntiEntropy(e, t, out, &m.gossip, m)
 	m.refutation = refutation{env: e, table: t, out: out, gossip: &m.gossip, health: &m.health, detector: m}

@@ -114,6 +114,8 @@ func (m *Machine) startProbe() {
 		m.stats.ProbesCut++
 	}
 	m.health.NotePeriod(m.seq)
+	m.recent.advance(&m.env)
+	m.tellUntold()
 	if m.isCutOff() {
 		m.isolate()
 	}

@@ -147,7 +147,7 @@ func (m *Machine) advanceRollCall() {
 	c := &m.rollCall
 	if m.now >= c.next {
 		c.next, c.seq = noDeadline, m.nextSeq()
-		m.endCalls()
+		missed := m.endCalls()
 		for i := range c.calls {
 			k := &c.calls[i]
 			if k.tries++; k.scout && k.tries == callTries-1 {
@@ -157,7 +157,9 @@ func (m *Machine) advanceRollCall() {
 			m.relayCall(k.ref)
 			c.next = m.now + m.ProbeInterval/2
 		}
-		m.callPrivate()
+		if m.callPrivate(); missed { // their probes come first, which may need the same streams
+			c.more, c.next = true, min(c.next, m.now+calmPeriods*m.ProbeInterval)
+		}
 	}
 	if m.now < c.due {
 		return
@@ -271,14 +273,12 @@ func (m *Machine) ackCall(msg *wire.Message) bool {
 	m.show(ref, 0, protocol.Refuted)
 	m.weighSample()
 	m.callPrivate()
-	if len(c.calls) == 0 {
-		c.next = noDeadline
-	}
 	return true
 }
 
-// endCalls ends the calls that have had all their tries.
-func (m *Machine) endCalls() {
+// endCalls ends the calls that have had all their tries, and reports whether there
+// were any.
+func (m *Machine) endCalls() (ended bool) {
 	c := &m.rollCall
 	missed, unsuspected := 0, false
 	probes := m.allowedProbes(maxCalls, false)
@@ -302,13 +302,14 @@ func (m *Machine) endCalls() {
 			probes--
 			m.probeNow(k.ref)
 		}
-		c.more = true
+		ended = true
 		return true
 	})
 	if (missed > 1 || unsuspected) && m.table.peers() <= maxCalls {
 		m.passRollCall()
 	}
 	m.weighSample()
+	return ended
 }
 
 // weighSample applies the result of a sample to the members that were not asked.

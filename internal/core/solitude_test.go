@@ -177,7 +177,7 @@ func TestChangesOfFailedMembersAreSeamless(t *testing.T) {
 			}
 			u := claim("c", 8, state, "x")
 			u.Meta, u.Epoch = "new", epoch
-			b.receive("x", wire.Message{Kind: protocol.Ack, Seq: 1, Updates: []wire.Update{proved(u)}})
+			b.answer("x", proved(u))
 			follow()
 			if got := seen["c"]; got.Meta != "new" || got.Incarnation != 8 {
 				t.Errorf("%v: the users see %+v", state, got)

@@ -32,6 +32,7 @@ type table struct {
 	// peak the greatest number that were live together and have not left.
 	present, peak int
 	sum           uint64 // of the digests of the rows, except the local one
+	unsettledSum  uint64 // the part of that from unsettled members
 	selfDigest    uint64 // of that one; each ping and ack needs it
 	version       uint64 // grows with each call of set
 }
@@ -248,10 +249,12 @@ func (t *table) leave(now time.Duration) {
 func (t *table) setPrivate(ref wire.Ref, s wire.State) {
 	if t.unsettled(ref) {
 		t.privatelyFailed--
+		t.unsettledSum -= t.rows[ref].digest()
 	}
 	t.present -= t.rows[ref].present()
 	if t.rows[ref].private = s; s == wire.Failed {
 		t.privatelyFailed++
+		t.unsettledSum += t.rows[ref].digest()
 	}
 	t.present += t.rows[ref].present()
 }

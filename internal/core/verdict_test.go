@@ -76,7 +76,7 @@ func TestVerdictIsToldAfterItsRefutation(t *testing.T) {
 	b := newBench(t, noProbes)
 	b.meet("b", "c", "d")
 	b.gossip("c", proved(claim("b", 0, wire.Failed, "d")))
-	b.gossip("b", claim("b", 1, wire.Alive, ""))
+	b.answer("b", claim("b", 1, wire.Alive, ""))
 	b.want("b", wire.Alive, 1)
 	for _, p := range b.packets {
 		for _, u := range p.Msg.Updates {

@@ -211,11 +211,11 @@ func (p *record) runs(from, to time.Duration) bool { return p.life.from <= from 
 func (p *record) listings(q *record) (spans []span) {
 	for i := range p.events {
 		switch e := &p.events[i]; {
-		case e.about != q:
-		case e.Kind == swim.EventJoined:
+		case e.Member.Name != q.name:
+		case e.Kind == swim.EventJoined && e.about == q:
 			spans = append(spans, span{e.at, never})
-		case (e.Kind == swim.EventFailed || e.Kind == swim.EventLeft) && len(spans) > 0:
-			spans[len(spans)-1].to = e.at
+		case (e.Kind == swim.EventFailed || e.Kind == swim.EventLeft) && len(spans) > 0: // perhaps of its successor, if changes were merged
+			spans[len(spans)-1].to = min(spans[len(spans)-1].to, e.at)
 		}
 	}
 	return spans

@@ -202,8 +202,15 @@ func failureIsTold(h *history) string {
 		if !h.settled() || !p.survived() || !q.survived() || p.isolated(e.at) || overlaps(q.delayed, e.at, e.at) {
 			continue
 		}
-		// Another member may have told it of the same verdict before p learned of that.
-		if !slices.ContainsFunc(q.events, func(told event) bool { return told.Kind == swim.EventDeclaredFailed && told.at >= e.at-aftermath }) {
+		// Another member may have told it of the same verdict before p learned of that,
+		// which takes until the end of a pause.
+		since := e.at - aftermath
+		for _, pause := range slices.Backward(p.pauses) {
+			if pause.to >= since && pause.from <= e.at {
+				since -= pause.to - pause.from
+			}
+		}
+		if !slices.ContainsFunc(q.events, func(told event) bool { return told.Kind == swim.EventDeclaredFailed && told.at >= since }) {
 			return fmt.Sprintf("%s, and %v receives no EventDeclaredFailed", describeFailure(p, e), q)
 		}
 	}

@@ -127,7 +127,7 @@ func (m *Machine) privateAfter(ref wire.Ref, before *wire.Member, u *wire.Update
 		return 0
 	case m.solitude.alone, r.private == wire.Failed && u.State == wire.Suspect: // a suspicion is no sign of life
 		return wire.Failed
-	case m.in.answer && m.in.sender == u.Name && (m.in.newcomer || r.private == 0):
+	case m.TrustedReturns, m.in.answer && m.in.sender == u.Name && (m.in.newcomer || r.private == 0):
 		return 0
 	case r.private != 0 && before.Epoch == u.Epoch:
 		return r.private

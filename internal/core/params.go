@@ -79,6 +79,9 @@ type Rules struct {
 	// OneWayGossip does not respond to gossip to tell its sender that it is
 	// accused. Each update of a packet is a message, and would get a response.
 	OneWayGossip bool
+	// TrustedReturns shows a member that returns without waiting for its answer.
+	// Responses do not name their process, and those of failed members are dropped.
+	TrustedReturns bool
 	// LongAckPayloads accepts payloads of acks above MaxAckPayloadBytes.
 	LongAckPayloads bool
 }

@@ -47,10 +47,19 @@ func (m *Machine) startSolitude() {
 // member is told that this node declared it failed: it may have been paused, and
 // then does not know. With more members, it was this node that the others missed.
 func (m *Machine) leaveSolitude() {
-	if ref := m.in.from; m.solitude.alone && ref != wire.Self && m.table.peers() == 1 {
-		m.oweVerdict(ref, m.table.row(ref).incarnation, true)
-	}
+	sender, alone := m.in.from, m.solitude.alone
 	m.solitude.alone = false
+	if !alone || sender == wire.Self { // a new process says nothing about the others
+		return
+	}
+	if m.table.peers() == 1 {
+		m.oweVerdict(sender, m.table.row(sender).incarnation, true)
+	}
+	for ref := range m.table.refs() {
+		if m.TrustedReturns && ref != sender && m.table.unsettled(ref) && !m.table.row(ref).refuses {
+			m.show(ref, wire.Suspect, protocol.ProbeFailed)
+		}
+	}
 }
 
 // present returns the number of members that need to know of the departure. After a

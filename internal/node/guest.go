@@ -36,7 +36,9 @@ type rules struct {
 // asGuest returns the configuration of a guest.
 func (c Config) asGuest(pace guest.Pace) Config {
 	m := &c.Machine
-	m.Rules = core.Rules{WholeLists: true, FewStreams: true, SteadyGossip: true, OneWayGossip: true, LongAckPayloads: true}
+	m.Rules = core.Rules{
+		WholeLists: true, FewStreams: true, SteadyGossip: true, OneWayGossip: true, TrustedReturns: true, LongAckPayloads: true,
+	}
 	c.rules = rules{noBroadcasts: true, noReceipts: true, plainJoins: true, namelessResponses: true}
 	// A member that does not refute at once is forgotten there.
 	m.ReturnDelay = 0

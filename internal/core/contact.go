@@ -133,7 +133,7 @@ func (m *Machine) privateAfter(ref wire.Ref, before *wire.Member, u *wire.Update
 		return r.private
 	case r.present() == 1 || !m.needsAnswer(before.State != 0, u):
 		return 0
-	case before.State == wire.Failed || r.private == wire.Failed:
+	case before.State == wire.Failed && before.Epoch == u.Epoch: // a new process has not failed
 		return wire.Failed
 	case u.State == wire.Alive:
 		return wire.Suspect

@@ -151,6 +151,8 @@ func (m *Machine) needsAnswer(known bool, u *wire.Update) bool {
 	switch {
 	case m.health.Isolated(), !known && unanswered:
 		return true
+	case m.table.present == 0 && !vouched && m.cfg.Streams: // a join would have used a stream
+		return true
 	case m.table.inMinority():
 		return known || !m.in.answer
 	}

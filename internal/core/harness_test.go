@@ -117,7 +117,7 @@ func proved(u wire.Update) wire.Update {
 func (b *bench) meet(names ...string) {
 	b.t.Helper()
 	for _, name := range names {
-		b.gossip("stranger", claim(name, 0, wire.Alive, ""))
+		b.receive("stranger", wire.Message{Kind: protocol.SyncReply, Seq: 1, Updates: []wire.Update{claim(name, 0, wire.Alive, "")}})
 		if m, ok := b.m.Member(name); !ok || m != claim(name, 0, wire.Alive, "").Member {
 			b.t.Fatalf("%s was introduced and is held for %+v", name, m)
 		}

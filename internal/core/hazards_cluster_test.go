@@ -269,7 +269,7 @@ func TestOrderOfLeaveAndJoinDoesNotMatter(t *testing.T) {
 			for i := range claims {
 				b.gossip("c", claims[len(claims)-1-i])
 			}
-			if m, _ := b.m.Member("b"); m != want.Member {
+			if m := b.held("b"); m != want.Member {
 				t.Errorf("beginning with %+v: %+v, want %+v", claims[first], m, want.Member)
 			}
 		}

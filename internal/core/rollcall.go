@@ -22,9 +22,10 @@ import (
 // In a larger cluster, a sample stands for all members. If most of it answers,
 // the others are taken to do so as well, and likewise if hardly any does.
 type rollCall struct {
-	calls []call
-	next  time.Duration // the time for the next tries
-	seq   uint32        // of the latest tries
+	calls   []call
+	next    time.Duration // the time for the next tries
+	seq     uint32        // of the latest tries
+	streams int           // the number of those over streams
 	// due is the time for the next roll call if one is wanted, and otherwise for a
 	// call of the neighbour, which answered probes put off.
 	due       time.Duration
@@ -38,11 +39,12 @@ type rollCall struct {
 
 // call is the question to one member.
 type call struct {
-	ref     wire.Ref
-	seq     uint32 // of its first ping; answers to earlier requests are too old
-	tries   int
-	sampled bool
-	scout   bool // its silence is a sign of a cut
+	ref      wire.Ref
+	seq      uint32 // of its first ping; answers to earlier requests are too old
+	tries    int
+	streamed bool
+	sampled  bool
+	scout    bool // its silence is a sign of a cut
 }
 
 // sample counts the calls that stand for all members.
@@ -54,6 +56,9 @@ type sample struct {
 const (
 	// maxCalls is the maximum number of members that are asked at a time.
 	maxCalls = 64
+	// maxCallStreams is the maximum number of streams in half a period. More
+	// would take the places of those for probes.
+	maxCallStreams = 16
 	// callTries is the number of pings to each, two in a period, and callRelays
 	// the number of relays for each but the first.
 	callTries  = 4
@@ -109,8 +114,8 @@ func (m *Machine) resumeRollCall() {
 // askSoon asks a member that has got a private state.
 func (m *Machine) askSoon(ref wire.Ref) {
 	if c := &m.rollCall; c.due != noDeadline {
-		if i := c.find(ref); i >= 0 && c.calls[i].tries > 0 { // it has just changed, so it may answer now
-			m.sendCall(ref, c.seq, false)
+		if i := c.find(ref); i >= 0 { // it has just changed, so it may answer now
+			m.sendCall(&c.calls[i], c.seq)
 		} else if len(c.calls) < maxCalls {
 			m.startCall(ref, false)
 		} else {
@@ -146,14 +151,14 @@ func (m *Machine) callAfterPause(pause time.Duration) {
 func (m *Machine) advanceRollCall() {
 	c := &m.rollCall
 	if m.now >= c.next {
-		c.next, c.seq = noDeadline, m.nextSeq()
+		c.next, c.seq, c.streams = noDeadline, m.nextSeq(), 0
 		missed := m.endCalls()
 		for i := range c.calls {
 			k := &c.calls[i]
 			if k.tries++; k.scout && k.tries == callTries-1 {
 				m.wantRollCall()
 			}
-			m.sendCall(k.ref, c.seq, k.tries == callTries-1)
+			m.sendCall(k, c.seq)
 			m.relayCall(k.ref)
 			c.next = m.now + m.ProbeInterval/2
 		}
@@ -229,13 +234,19 @@ func (m *Machine) startCall(ref wire.Ref, sampled bool) {
 	if sampled {
 		c.sample.size++
 	}
-	m.sendCall(ref, c.seq, false)
+	m.sendCall(&c.calls[len(c.calls)-1], c.seq)
 }
 
 // sendCall pings a member. The ping takes no updates from the Disseminator,
-// which would be used up on members that are cut off.
-func (m *Machine) sendCall(ref wire.Ref, seq uint32, stream bool) {
-	m.newPing(ref, seq, m.blocksPackets(ref) || stream && m.triesStreams())
+// which would be used up on members that are cut off. One try uses a stream: the
+// first if packets are blocked, and otherwise a late one.
+func (m *Machine) sendCall(k *call, seq uint32) {
+	c := &m.rollCall
+	stream := !k.streamed && c.streams < maxCallStreams && (m.blocksPackets(k.ref) || k.tries >= callTries-1 && m.triesStreams())
+	if stream {
+		k.streamed, c.streams = true, c.streams+1
+	}
+	m.newPing(k.ref, seq, stream)
 }
 
 // relayCall requests pings of a member from some that have answered.
@@ -341,7 +352,7 @@ func (m *Machine) passRollCall() {
 	for ref := range m.table.refs() {
 		if m.table.row(ref).present() == 1 && !m.rollCall.has(ref) && told < maxCalls {
 			told++
-			m.newPing(ref, m.rollCall.seq, m.blocksPackets(ref)).Payload = passCall
+			m.newPing(ref, m.rollCall.seq, m.blocksPackets(ref) && told <= maxCallStreams).Payload = passCall
 		}
 	}
 }

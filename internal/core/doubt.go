@@ -283,8 +283,8 @@ const (
 	// At most maxMissedCalls times.
 	callMissed
 	// heardSuspect: the last message came from the suspect, and there is no
-	// other member. It does not hear this node, but it lives. There is no bound
-	// while it sends, unless it admits the suspicion: it does so when it finds
+	// other member. It does not hear this node, but it lives. It lasts until this
+	// node gives up, or the suspect admits the suspicion: it does so when it finds
 	// that its announced address is wrong.
 	heardSuspect
 	// oneAccuser: no second member has found the suspect silent. A node that

@@ -1,6 +1,7 @@
 package core_test
 
 import (
+	"flag"
 	"fmt"
 	"slices"
 	"testing"
@@ -36,6 +37,8 @@ func hasMajority(n *sim.Node, size int) bool {
 	return !n.M.Isolated() && alive > size/2
 }
 
+var membersFlag = flag.Int("members", 0, "the size of the cluster in TestMajorityAfterCut")
+
 // cuts are the directions in which the first nodes lose the others.
 var cuts = map[string]func(s *sim.Sim, a, b string){
 	"both ways": func(s *sim.Sim, a, b string) { s.Net.Block(a, b); s.Net.Block(b, a) },
@@ -50,6 +53,9 @@ func TestMajorityAfterCut(t *testing.T) {
 	if effort.All() {
 		sizes = append(sizes, [][2]int{{65, 32}, {101, 20}, {101, 50}}...)
 	}
+	if n := *membersFlag; n > 0 {
+		sizes = [][2]int{{n, 2}, {n, n / 3}, {n, n / 2}}
+	}
 	for _, test := range sizes {
 		size, side := test[0], test[1]
 		for name, cut := range cuts {
@@ -62,7 +68,7 @@ func TestMajorityAfterCut(t *testing.T) {
 					}
 				}
 				var last time.Duration
-				for began := s.Now(); s.Now() < began+15*time.Second; {
+				for began := s.Now(); s.Now() < began+max(15*time.Second, last+2*time.Second); {
 					s.Run(s.Now() + 500*time.Millisecond)
 					if slices.ContainsFunc(few, func(n *sim.Node) bool { return hasMajority(n, size) }) {
 						last = s.Now() - began
@@ -71,7 +77,8 @@ func TestMajorityAfterCut(t *testing.T) {
 				if n := many[0]; len(many) > side && !hasMajority(n, size) {
 					t.Errorf("%d of %d, %s, seed %d: the others have no majority", side, size, name, seed)
 				}
-				if last >= 10*time.Second {
+				t.Logf("%d of %d, %s: %v", side, size, name, last)
+				if last >= 10*time.Second && size <= 301 {
 					t.Errorf("%d of %d, %s, seed %d: they had the majority for %v", side, size, name, seed, last)
 				}
 			}

@@ -35,7 +35,7 @@ type Directory struct {
 	sorted []wire.Member
 	shared bool
 	counts Counts
-	// isolated reports that no packets arrive from other members.
+	// isolated reports that no other member answers.
 	isolated bool
 	changes  ChangeCounts
 	subs     map[*Subscription]struct{}

@@ -121,7 +121,8 @@ func (n *Node) publish(e *core.Event, in *inbound) {
 func (n *Node) logEvent(e *core.Event) {
 	switch e.Kind {
 	case core.Isolated:
-		n.log.warn("isolated: no packets from other members", "members", e.Count)
+		n.log.warn("isolated: no packets from other members", "members", e.Count,
+			"remedy", "none of them answers; check the network in both directions")
 	case core.Reconnected:
 		n.log.info("reconnected: packets from other members arrive again")
 	case core.DeclaredFailed:

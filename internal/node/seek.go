@@ -127,7 +127,7 @@ type situation int
 const (
 	departed  situation = iota + 1 // it takes part no more
 	alone                          // it knows no other live member
-	isolated                       // it receives no packets from any of them
+	isolated                       // none of them answers
 	connected                      // none of these
 )
 

@@ -31,7 +31,7 @@ func (ms *messages) deadline() time.Duration { return ms.reliable.deadline() }
 // receive delivers a message of a live member.
 func (ms *messages) receive(from Path, msg *wire.Message) {
 	ref, ok := ms.table.findPeer(msg.Sender.Name)
-	if !ok {
+	if !ok || msg.Sender.Epoch > ms.table.row(ref).identity.Epoch { // its join has to come first
 		ms.stats.MessagesRefused++
 		return
 	}
@@ -45,7 +45,9 @@ func (ms *messages) receive(from Path, msg *wire.Message) {
 	if msg.Seq != 0 && !ms.acknowledge(from, msg, ref) {
 		return
 	}
-	ms.out.event(Event{Kind: Delivered, By: ms.table.name(ref), After: ms.table.member(ref), Payload: msg.Payload})
+	sender := ms.table.member(ref)
+	sender.Epoch = msg.Sender.Epoch // it may be the last message of an earlier process
+	ms.out.event(Event{Kind: Delivered, By: sender.Name, After: sender, Payload: msg.Payload})
 }
 
 // send sends a payload in one packet, and reports whether the member is live.

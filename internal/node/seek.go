@@ -28,7 +28,7 @@ const (
 	minSeekPause = time.Second
 	// maxSeekAddrs is the number of seeds that have to accept a node without
 	// other members. It contacts all seeds until then. Other nodes contact
-	// one.
+	// at most as many.
 	maxSeekAddrs = 3
 	// seekShare is the average number of members that contact a seed in
 	// each SeedInterval, in a cluster of any size.
@@ -176,7 +176,7 @@ func (s *seeker) findCluster(quiet bool) bool {
 	return accepted > 0
 }
 
-// lookAround contacts one of the seeds where no live member is, if it is this
+// lookAround contacts some of the seeds where no live member is, if it is this
 // node's turn.
 func (s *seeker) lookAround() {
 	if len(s.seeds) == 0 && s.discover == nil || s.random.IntN(max(s.directory.Live(), 1)) >= seekShare {
@@ -189,12 +189,9 @@ func (s *seeker) lookAround() {
 	for _, m := range s.directory.List() {
 		live[m.Addr] = live[m.Addr] || protocol.Live(m.State)
 	}
-	for _, f := range found {
-		if !live[f.addr] {
-			_, failed := s.contact(ctx, []seed{f})
-			problems = append(problems, failed...)
-			break
-		}
+	if found = slices.DeleteFunc(found, func(f seed) bool { return live[f.addr] }); len(found) > 0 {
+		_, failed := s.contact(ctx, found[:min(len(found), maxSeekAddrs)])
+		problems = append(problems, failed...)
 	}
 	if len(problems) > 0 && s.log.debugs() {
 		s.log.debug("seeds without a live member", "error", errors.Join(problems...))

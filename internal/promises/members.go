@@ -203,14 +203,10 @@ func failureIsTold(h *history) string {
 			continue
 		}
 		// Another member may have told it of the same verdict before p learned of that,
-		// which takes until the end of a pause.
-		since := e.at - aftermath
-		for _, pause := range slices.Backward(p.pauses) {
-			if pause.to >= since && pause.from <= e.at {
-				since -= pause.to - pause.from
-			}
-		}
-		if !slices.ContainsFunc(q.events, func(told event) bool { return told.Kind == swim.EventDeclaredFailed && told.at >= since }) {
+		// also long before if the two have had no contact since.
+		if !slices.ContainsFunc(q.events, func(told event) bool {
+			return told.Kind == swim.EventDeclaredFailed && (told.at >= e.at-aftermath || !h.sidesDuring(told.at+aftermath/3, e.at-time.Second).same(p, q))
+		}) {
 			return fmt.Sprintf("%s, and %v receives no EventDeclaredFailed", describeFailure(p, e), q)
 		}
 	}

@@ -399,8 +399,8 @@ const checkShare, checkTrips = 25, 4
 
 // checkTime returns the time for which any other verdict waits for the answer to
 // a ping: it may come from the other side of a cut. One without a suspicion
-// before it most likely does, and waits for a whole probe. The end of a process
-// was seen by its watchers, and does not wait.
+// before it most likely does, and waits for a whole probe. One with the cause
+// Ended does not wait, also if a suspicion led to it and no proof.
 func (m *Machine) checkTime(ref wire.Ref, u *wire.Update) (wait time.Duration, probe bool) {
 	r, s := m.table.row(ref), m.suspicions.of(ref)
 	switch {

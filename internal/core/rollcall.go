@@ -32,6 +32,8 @@ type rollCall struct {
 	last      time.Duration // the start of the last one
 	lastProbe time.Duration // the start of the last answered probe
 	wanted    bool          // there is a sign of a cut
+	// lost is the sum of the short pauses since lostSince.
+	lost, lostSince time.Duration
 	// more reports that members with a private state may wait for a call.
 	more   bool
 	sample sample
@@ -122,9 +124,14 @@ func (m *Machine) askSoon(ref wire.Ref) {
 // cut. If there is none left for answers, they have to come first.
 func (m *Machine) callAfterPause(pause time.Duration) {
 	c := &m.rollCall
-	if c.due == noDeadline || pause < (calmPeriods-1)*m.ProbeInterval {
+	if m.now-c.lostSince > calmPeriods*m.ProbeInterval {
+		c.lost, c.lostSince = 0, m.now
+	}
+	if c.lost += pause; c.due == noDeadline || c.lost < (calmPeriods-1)*m.ProbeInterval {
 		return
 	}
+	tries := min(int(c.lost/m.ProbeInterval), callTries)
+	c.lost, c.lostSince = 0, m.now
 	for _, k := range c.calls {
 		m.doubt(k.ref)
 	}
@@ -133,11 +140,12 @@ func (m *Machine) callAfterPause(pause time.Duration) {
 		m.doubtAll()
 	}
 	c.calls, c.sample, c.more = c.calls[:0], sample{}, true
+	c.next = m.now + m.ProbeInterval/2 // the old time may be now, and would end the new calls
 	if stale || !m.savesCalls() {
 		m.callRoll()
 	}
 	for i := range c.calls {
-		c.calls[i].tries = min(int(pause/m.ProbeInterval), callTries)
+		c.calls[i].tries = tries
 	}
 }
 
@@ -244,13 +252,15 @@ func (m *Machine) ackCall(msg *wire.Message) bool {
 // were any.
 func (m *Machine) endCalls() (ended bool) {
 	c := &m.rollCall
-	missed, unsuspected := 0, false
+	missed := 0
 	probes := m.allowedProbes(maxCalls, false)
 	c.calls = slices.DeleteFunc(c.calls, func(k call) bool {
 		if k.tries < callTries && m.table.peer(k.ref) {
 			return false
 		}
-		if k.sampled {
+		if k.sampled && m.table.row(k.ref).state == wire.Left {
+			c.sample.size--
+		} else if k.sampled {
 			c.sample.missed++
 		}
 		if !m.table.peer(k.ref) {
@@ -258,7 +268,7 @@ func (m *Machine) endCalls() (ended bool) {
 		}
 		alive := m.table.row(k.ref).state == wire.Alive
 		if m.doubt(k.ref) {
-			missed, unsuspected = missed+1, unsuspected || alive
+			missed++
 		}
 		if m.table.unsettled(k.ref) && m.health.AnsweredSince(m.now-m.ProbeInterval) {
 			m.keepVerdict(k.ref)
@@ -269,7 +279,7 @@ func (m *Machine) endCalls() (ended bool) {
 		ended = true
 		return true
 	})
-	if (missed > 1 || unsuspected) && m.table.peers() <= maxCalls {
+	if missed > 1 && m.table.peers() <= maxCalls {
 		m.passRollCall()
 	}
 	m.weighSample()

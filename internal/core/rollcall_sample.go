@@ -71,6 +71,7 @@ func (m *Machine) weighSample() {
 	case s.random && 4*s.answered < s.size && !m.table.inMinority():
 		m.passRollCall()
 		m.doubtAll()
+		c.more, c.next = true, min(c.next, m.now+calmPeriods*m.ProbeInterval)
 	}
 	c.sample = sample{}
 	for i := range c.calls {

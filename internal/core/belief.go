@@ -143,6 +143,9 @@ func (m *Machine) setState(ref wire.Ref, u *wire.Update, reason protocol.Reason,
 	if after.State == wire.Suspect {
 		m.startSuspicion(ref, by, u.Cause)
 	} else {
+		if s := m.suspicions.of(ref); s != nil && after.State == wire.Alive && m.now-s.began > s.least {
+			m.suspicions.refutedLate = m.now
+		}
 		m.suspicions.remove(ref)
 	}
 	if !protocol.Live(after.State) || after.Epoch != before.Epoch {
@@ -153,7 +156,7 @@ func (m *Machine) setState(ref wire.Ref, u *wire.Update, reason protocol.Reason,
 	m.reportChange(ref, &before, &seen, reason, by)
 	news := wire.Update{Member: after, From: from, Age: u.Age, Cause: u.Cause}
 	if after.State == wire.Alive {
-		if news.Cause = 0; private != 0 {
+		if news.Cause = 0; private != 0 && !m.isLarge() {
 			news.Cause = wire.Silent // see needsAnswer
 		}
 	}
@@ -175,6 +178,9 @@ func (m *Machine) reportChange(ref wire.Ref, before, seen *wire.Member, reason p
 	private := seen.State != before.State || shown.State != after.State
 	if private {
 		m.out.event(Event{Kind: RowChanged, Before: *before, After: after})
+	}
+	if shown.State == wire.Suspect && after.State == wire.Alive {
+		reason = protocol.ProbeFailed
 	}
 	if *seen != shown {
 		m.out.event(Event{Kind: Changed, Before: *seen, After: shown, Reason: explain(seen, &shown, reason), By: by, Private: private})

@@ -160,8 +160,8 @@ func (m *Machine) SetBlocked(blocked bool) { m.health.SetMute(blocked) }
 // may be lost, so a last call from before it does not count.
 func (m *Machine) Resumed(now, pause time.Duration) {
 	m.begin(now)
-	m.health.NotePause(pause)
-	m.refutation.notePause(pause)
 	m.recent.notePause(&m.env, pause)
 	m.callAfterPause(pause)
+	m.health.NotePause(pause)
+	m.refutation.notePause(pause)
 }

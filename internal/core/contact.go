@@ -77,7 +77,9 @@ func (m *Machine) isolate() {
 	m.out.event(Event{Kind: Isolated, Count: m.table.peers()})
 	m.health.NoteIsolated()
 	m.rollCall.stop()
-	m.doubtAll()
+	if !m.isLarge() { // otherwise an overload is more likely, and the first answer decides
+		m.doubtAll()
+	}
 }
 
 // endIsolation records an answer. After an isolation it shows that one member
@@ -87,6 +89,9 @@ func (m *Machine) endIsolation() {
 	if m.health.NoteAnswer(); isolated {
 		m.out.event(Event{Kind: Reconnected})
 		m.leaveSolitude()
+		if m.isLarge() && !m.savesCalls() {
+			m.doubtAll()
+		}
 		m.resumeRollCall()
 	}
 }
@@ -149,6 +154,10 @@ func (m *Machine) needsAnswer(known bool, u *wire.Update) bool {
 	vouched := m.in.answer || m.in.from != wire.Self && m.table.row(m.in.from).present() == 1
 	unanswered := u.State == wire.Alive && u.Cause != 0
 	switch {
+	case m.savesCalls():
+		return false
+	case m.isLarge() && !known: // if many join at once, each node would ask them all
+		return unanswered && m.in.answer
 	case m.health.Isolated(), !known && unanswered:
 		return true
 	case m.table.present == 0 && !vouched && m.cfg.Streams: // a join would have used a stream

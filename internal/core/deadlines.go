@@ -14,6 +14,9 @@ type suspicions struct {
 	heap  []*suspicion
 	byRef map[wire.Ref]*suspicion
 	spare []*suspicion
+	// refutedLate is the last time that a suspect refuted after the minimum
+	// timeout.
+	refutedLate time.Duration
 }
 
 func (q *suspicions) of(ref wire.Ref) *suspicion { return q.byRef[ref] }

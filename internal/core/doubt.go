@@ -21,10 +21,6 @@ import (
 // The functions change nothing. Their callers act on the answers. Most ask
 // m.health whether the silence may be that of this node.
 //
-// By default, a period (ProbeInterval) is 1 s and ProbeTimeout 0.5 s. With two
-// accusers, a suspicion lasts 1.3 s among 3 members and 2.4 s among 128. With
-// one it lasts three times as long, and then waits for the second.
-//
 // Some delays come before any input. In package node, the clock of the Machine
 // stands while the process is stopped, and packets that wait in the socket are
 // read before Tick. Package watch has its own rules for the proof that a
@@ -339,6 +335,10 @@ const (
 	// in a cluster that is always overloaded, too.
 	heldPeriods = 10
 	heldDelays  = 25
+	// From crowdSuspects on, an overload holds them until none has refuted late
+	// for heldPeriods, and at most crowdPeriods. Failed members do not refute.
+	crowdSuspects = 16
+	crowdPeriods  = 60
 )
 
 // heldUntil returns the time until which a congestion holds a suspicion. The
@@ -348,7 +348,11 @@ func (m *Machine) heldUntil(s *suspicion) time.Duration {
 		return 0
 	}
 	until, delay := m.health.Congestion()
-	return min(until, s.began+heldPeriods*m.ProbeInterval+heldDelays*delay)
+	until = min(until, s.began+heldPeriods*m.ProbeInterval+heldDelays*delay)
+	if len(m.suspicions.heap) < crowdSuspects || !m.health.Overloaded() {
+		return until
+	}
+	return max(until, min(max(s.began, m.suspicions.refutedLate)+heldPeriods*m.ProbeInterval, s.began+crowdPeriods*m.ProbeInterval))
 }
 
 // lastCallTimeout returns the time from a last call to the next attempt at a

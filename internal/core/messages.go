@@ -31,7 +31,7 @@ func (ms *messages) deadline() time.Duration { return ms.reliable.deadline() }
 // receive delivers a message of a live member.
 func (ms *messages) receive(from Path, msg *wire.Message) {
 	ref, ok := ms.table.findPeer(msg.Sender.Name)
-	if !ok || msg.Sender.Epoch > ms.table.row(ref).identity.Epoch { // its join has to come first
+	if !ok || ms.table.unsettled(ref) || msg.Sender.Epoch > ms.table.row(ref).identity.Epoch { // its join has to come first
 		ms.stats.MessagesRefused++
 		return
 	}

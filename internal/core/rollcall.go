@@ -112,18 +112,22 @@ func (m *Machine) askSoon(ref wire.Ref) {
 	if c := &m.rollCall; c.due != noDeadline {
 		if i := c.find(ref); i >= 0 { // it has just changed, so it may answer now
 			m.sendCall(&c.calls[i], c.seq)
-		} else if len(c.calls) < maxCalls {
+		} else if len(c.calls) < maxCalls && !m.savesCalls() {
 			m.startCall(ref, false)
 		} else {
-			c.more = true
+			c.more, c.next = true, min(c.next, m.now+m.ProbeInterval)
 		}
 	}
 }
 
 // callAfterPause makes up for the time in which this process could not notice a
-// cut. If there is none left for answers, they have to come first.
+// cut. If there is none left for answers, they have to come first. It has to precede
+// health.NotePause: only a congestion before the pause is an overload.
 func (m *Machine) callAfterPause(pause time.Duration) {
 	c := &m.rollCall
+	if m.savesCalls() {
+		return
+	}
 	if m.now-c.lostSince > calmPeriods*m.ProbeInterval {
 		c.lost, c.lostSince = 0, m.now
 	}
@@ -141,9 +145,7 @@ func (m *Machine) callAfterPause(pause time.Duration) {
 	}
 	c.calls, c.sample, c.more = c.calls[:0], sample{}, true
 	c.next = m.now + m.ProbeInterval/2 // the old time may be now, and would end the new calls
-	if stale || !m.savesCalls() {
-		m.callRoll()
-	}
+	m.callRoll()
 	for i := range c.calls {
 		c.calls[i].tries = tries
 	}
@@ -172,11 +174,15 @@ func (m *Machine) advanceRollCall() {
 		return
 	}
 	c.due = m.now + calmPeriods*m.ProbeInterval
-	if !c.wanted {
-		m.callNeighbour()
-	} else if c.last, c.wanted = m.now, false; !m.savesCalls() {
+	switch {
+	case m.savesCalls():
+	case c.wanted:
+		c.last = m.now
 		m.callRoll()
+	default:
+		m.callNeighbour()
 	}
+	c.wanted = false
 }
 
 // callNeighbour does what the probes of a slow node are too rare for.
@@ -255,7 +261,7 @@ func (m *Machine) endCalls() (ended bool) {
 	missed := 0
 	probes := m.allowedProbes(maxCalls, false)
 	c.calls = slices.DeleteFunc(c.calls, func(k call) bool {
-		if k.tries < callTries && m.table.peer(k.ref) {
+		if k.tries < callTries && m.table.peer(k.ref) && !m.savesCalls() {
 			return false
 		}
 		if k.sampled && m.table.row(k.ref).state == wire.Left {
@@ -263,7 +269,7 @@ func (m *Machine) endCalls() (ended bool) {
 		} else if k.sampled {
 			c.sample.missed++
 		}
-		if !m.table.peer(k.ref) {
+		if !m.table.peer(k.ref) || m.savesCalls() {
 			return true
 		}
 		alive := m.table.row(k.ref).state == wire.Alive
@@ -279,7 +285,7 @@ func (m *Machine) endCalls() (ended bool) {
 		ended = true
 		return true
 	})
-	if missed > 1 && m.table.peers() <= maxCalls {
+	if missed > 1 && !m.isLarge() {
 		m.passRollCall()
 	}
 	m.weighSample()

@@ -17,7 +17,7 @@ type sample struct {
 // callRoll asks all live members, or a sample.
 func (m *Machine) callRoll() {
 	c := &m.rollCall
-	if m.table.peers() <= maxCalls {
+	if !m.isLarge() {
 		for ref := range m.table.refs() {
 			if m.table.peer(ref) && !c.has(ref) && len(c.calls) < maxCalls {
 				m.startCall(ref, false)
@@ -42,8 +42,12 @@ func (m *Machine) callPrivate() {
 	if !c.more || len(c.calls) > maxCalls/2 {
 		return
 	}
+	if m.savesCalls() {
+		c.next = min(c.next, m.now+m.ProbeInterval)
+		return
+	}
 	c.more = false
-	sampled := c.sample.size == 0 && m.table.peers() > maxCalls && m.table.inMinority()
+	sampled := c.sample.size == 0 && m.isLarge() && m.table.inMinority()
 	rows := len(m.table.rows)
 	for i, first := 0, m.rng.IntN(rows); i < rows && !c.more; i++ {
 		ref := wire.Ref((first + i) % rows)
@@ -68,7 +72,7 @@ func (m *Machine) weighSample() {
 		}
 	case s.answered+s.missed < s.size || s.size == 0:
 		return
-	case s.random && 4*s.answered < s.size && !m.table.inMinority():
+	case s.random && 4*s.answered < s.size && !m.table.inMinority() && !m.savesCalls():
 		m.passRollCall()
 		m.doubtAll()
 		c.more, c.next = true, min(c.next, m.now+calmPeriods*m.ProbeInterval)
@@ -90,6 +94,9 @@ func (m *Machine) passRollCall() {
 	}
 }
 
-// savesCalls reports whether a roll call is left out, because it would add to the
+// isLarge reports whether a roll call asks only a sample.
+func (m *Machine) isLarge() bool { return m.table.peers() > maxCalls }
+
+// savesCalls reports whether calls are left out, because they would add to the
 // overload of a large cluster.
-func (m *Machine) savesCalls() bool { return m.table.peers() > maxCalls && m.health.Congested() }
+func (m *Machine) savesCalls() bool { return m.isLarge() && m.health.Overloaded() }

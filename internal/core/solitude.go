@@ -20,7 +20,7 @@ type solitude struct{ alone bool }
 // was silent for long and does not respond now either. Others are not told: if they know
 // it, they know better.
 func (m *Machine) keepVerdict(ref wire.Ref) {
-	u := wire.Update{Member: m.table.member(ref), From: m.cfg.Name}
+	u := wire.Update{Member: m.table.member(ref), From: m.cfg.Name, Cause: wire.Silent}
 	u.State = wire.Failed
 	m.setState(ref, &u, protocol.Expired, false)
 }

@@ -66,8 +66,7 @@ func (m *Machine) raiseSuspicion(ref wire.Ref, cause wire.Cause) {
 	if !m.mayAccuse() {
 		return
 	}
-	if m.table.unsettled(ref) {
-		m.keepVerdict(ref)
+	if m.table.unsettled(ref) { // the probe may be from before its return; a call decides
 		return
 	}
 	if m.table.row(ref).state == wire.Suspect {

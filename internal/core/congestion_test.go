@@ -80,6 +80,33 @@ func TestCongestionHoldsManySuspects(t *testing.T) {
 	}
 }
 
+// After the last sign of an overload, a crowd of suspects waits while some of
+// them still refute. Without an overload it does not wait.
+func TestOverloadHoldsCrowdOfSuspects(t *testing.T) {
+	for _, test := range []struct {
+		paused      bool
+		least, most time.Duration
+	}{{false, 0, 5 * time.Second}, {true, 17 * time.Second, 25 * time.Second}} {
+		b := newBench(t)
+		b.meet(append(numbered(40), "a", "b")...)
+		for _, name := range numbered(30) {
+			b.gossip("a", claim(name, 0, wire.Suspect, "a"), claim(name, 0, wire.Suspect, "b"))
+		}
+		for i := 1; b.state("m0") != wire.Failed && b.now <= test.most; i++ {
+			if test.paused && i <= 6 {
+				b.m.Resumed(b.now, 150*time.Millisecond)
+			}
+			b.keepWell(time.Second)
+			if b.gossip("a"); i <= 8 {
+				b.gossip("a", claim(fmt.Sprint("m", i), 1, wire.Alive, ""))
+			}
+		}
+		if b.now < test.least || b.now > test.most {
+			t.Errorf("paused %v: a suspect is %v after %v, want failed after %v to %v", test.paused, b.state("m0"), b.now, test.least, test.most)
+		}
+	}
+}
+
 // A guest gets each update of a packet as a message. With a response to each, the
 // gossip of a suspect would come back as dozens of packets.
 func TestGuestDoesNotAnswerEachUpdate(t *testing.T) {

@@ -19,13 +19,8 @@ import (
 //	7. isolation     when a node that hears no other one gives up all members
 //
 // The functions change nothing. Their callers act on the answers. Most ask
-// m.health whether the silence may be that of this node.
-//
-// Some delays come before any input. In package node, the clock of the Machine
-// stands while the process is stopped, and packets that wait in the socket are
-// read before Tick. Package watch has its own rules for the proof that a
-// process has ended. docs/detection.md has all in one table, with the limits of
-// the tables and admission, which can drop a probe or an update.
+// m.health whether the silence may be that of this node. Packages node and watch
+// have delays of their own. docs/detection.md has all in one table.
 
 // 1. Probe
 
@@ -344,15 +339,20 @@ const (
 // heldUntil returns the time until which a congestion holds a suspicion. The
 // port of a member that is only slow does not refuse connections.
 func (m *Machine) heldUntil(s *suspicion) time.Duration {
-	if len(m.suspicions.heap) < manySuspects || m.table.row(s.ref).refuses {
+	if len(m.suspicions.heap) < manySuspects && !s.inCrowd || m.table.row(s.ref).refuses {
 		return 0
 	}
 	until, delay := m.health.Congestion()
 	until = min(until, s.began+heldPeriods*m.ProbeInterval+heldDelays*delay)
-	if len(m.suspicions.heap) < crowdSuspects || !m.health.Overloaded() {
+	if !m.inCrowd(s) {
 		return until
 	}
 	return max(until, min(max(s.began, m.suspicions.refutedLate)+heldPeriods*m.ProbeInterval, s.began+crowdPeriods*m.ProbeInterval))
+}
+
+// inCrowd reports whether a suspect is or was one of a crowd in an overload.
+func (m *Machine) inCrowd(s *suspicion) bool {
+	return s.inCrowd || len(m.suspicions.heap) >= crowdSuspects && m.health.Overloaded()
 }
 
 // lastCallTimeout returns the time from a last call to the next attempt at a

@@ -17,13 +17,14 @@ import (
 // member failed. A live member refutes it in the ack and says what it knows
 // about this node, and then the two compare their lists as usual.
 //
-// If most failed members are dead, a random one is rarely on the other side. No
+// If most failed members are dead, the next one is rarely on the other side. No
 // node can tell which are, and to ping them all would cost too much. So a node
 // that lists far more failed members than live ones also pings a few of the
 // likeliest; see rankings.
 type reconnects struct {
 	next       time.Duration
-	streamTurn bool // the next attempt uses a stream
+	last       wire.Ref // the member of the last attempt
+	streamTurn bool     // the next attempt uses a stream
 }
 
 // stop ends the attempts, because this node has left.
@@ -58,7 +59,7 @@ var rankings = [...]ranking{
 
 const (
 	// fewFailed is the maximum number of failed members for each live one at
-	// which random attempts suffice.
+	// which attempts in turn suffice.
 	fewFailed = 2
 	// wideSearch is the factor by which the second attempt in each ranking goes
 	// further down than the first.
@@ -67,14 +68,14 @@ const (
 	maxAttempts = 1 + 2*len(rankings)
 )
 
-// reconnect pings a random failed member, and the likeliest ones if there are
+// reconnect pings the next failed member, and the likeliest ones if there are
 // many.
 func (m *Machine) reconnect() {
 	if m.now < m.reconnects.next {
 		return
 	}
 	m.reconnects.next = noDeadline
-	ref, ok := m.randomFailed()
+	ref, ok := m.nextFailed()
 	if !ok {
 		return
 	}
@@ -140,18 +141,22 @@ func (m *Machine) likelyFailed(rank ranking, depth int, wide bool) (best wire.Re
 	return best, found
 }
 
-// randomFailed returns a failed member. It searches from a random row, so a
-// member after many others is chosen more often, but each one is chosen
-// eventually.
-func (m *Machine) randomFailed() (wire.Ref, bool) {
+// nextFailed returns the failed members in turn, from a random row on.
+func (m *Machine) nextFailed() (wire.Ref, bool) {
+	r, n := &m.reconnects, len(m.table.rows)
 	if m.table.dead == 0 {
 		return 0, false
 	}
-	n := len(m.table.rows)
-	begin := m.rng.IntN(n)
+	if r.last == wire.Self {
+		r.last = wire.Ref(m.rng.IntN(n))
+	}
 	for i := range n {
-		ref := wire.Ref((begin + i) % n)
+		ref := wire.Ref((int(r.last) + 1 + i) % n)
 		if ref != wire.Self && m.table.known(ref) && m.table.row(ref).state == wire.Failed {
+			if ref < r.last && m.rng.IntN(2) == 0 { // or an even number would always get the same path
+				r.streamTurn = !r.streamTurn
+			}
+			r.last = ref
 			return ref, true
 		}
 	}

@@ -26,6 +26,7 @@ type suspicion struct {
 	accusers []string
 	cause    wire.Cause
 	departed bool // another member said that it has left
+	inCrowd  bool
 	admitted bool // the suspect confirms it; see admitSuspicion
 
 	asked       bool          // see askLead
@@ -197,7 +198,7 @@ func (m *Machine) postpone(s *suspicion, doubt verdictDoubt) {
 	m.stats.VerdictsPostponed++
 	switch doubt {
 	case congested:
-		s.calledAt, s.asked = 0, true
+		s.calledAt, s.asked, s.inCrowd = 0, true, m.inCrowd(s)
 		m.schedule(s, m.heldUntil(s)+m.ProbeTimeout+m.jitter(m.refutationTime()))
 		return
 	case paused:

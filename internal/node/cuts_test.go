@@ -199,3 +199,18 @@ func TestDeclaredFailedIsTold(t *testing.T) {
 		}
 	})
 }
+
+// What a node has decided alone makes no member drop its leases.
+func TestReturnOfIsolatedNodeAccusesNobody(t *testing.T) {
+	withCuts(t, 5, 20, func(t *testing.T, c *cutCluster) {
+		c.Network.Partition(nodeNames(0, 1), nodeNames(1, 5))
+		time.Sleep(36 * time.Second)
+		c.Network.Heal()
+		time.Sleep(10 * time.Second)
+		for i := 1; i < 5; i++ {
+			if len(c.heard(i, swim.EventDeclaredFailed)) > 0 {
+				t.Errorf("node-%d is told that it was declared failed", i)
+			}
+		}
+	})
+}

@@ -50,7 +50,7 @@ func broadcastOrGap(h *history) string {
 	broadcasts := h.callsOf("Broadcast")
 	for _, p := range h.processes {
 		for _, from := range h.processes {
-			if most := h.unheard(p, from); p.missed[from] > most {
+			if most := h.unheard(p, from); p.missed[from] > most && !h.failedAlive(from) {
 				return fmt.Sprintf("%v is told of %d missed broadcasts of %v, and lacks at most %d", p, p.missed[from], from, most)
 			}
 		}
@@ -192,4 +192,15 @@ func callsReturn(h *history) string {
 		}
 	}
 	return ""
+}
+
+// failedAlive reports whether a process was reported as failed while it ran. A
+// member that meets it then cannot know which of its broadcasts were told before.
+func (h *history) failedAlive(p *record) bool {
+	for _, e := range h.failuresOfLiving() {
+		if e.about == p {
+			return true
+		}
+	}
+	return false
 }

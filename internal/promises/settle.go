@@ -49,6 +49,9 @@ func (r *run) settle() {
 	})
 }
 
+// fewFailed is the number of failed members that a node pings within agreeLimit.
+const fewFailed = 4
+
 // isSplit reports whether some processes have no way to find the others.
 func (r *run) isSplit() bool {
 	living := r.living()
@@ -56,7 +59,9 @@ func (r *run) isSplit() bool {
 	for _, p := range living {
 		for _, q := range living {
 			m, ok := p.node.Member(q.name)
-			if r.plan.discover || slices.Contains(p.seeds, q.socket.Addr()) || ok && m.Addr == q.socket.Addr() && m.State != swim.Left && !r.hasLeft(m) {
+			// A new process without seeds waits for its turn among the failed members.
+			soon := m.Epoch == q.node.Local().Epoch || len(p.node.Members(swim.Failed)) <= fewFailed
+			if r.plan.discover || slices.Contains(p.seeds, q.socket.Addr()) || ok && soon && m.Addr == q.socket.Addr() && m.State != swim.Left && !r.hasLeft(m) {
 				known.join(p.record, q.record)
 			}
 		}

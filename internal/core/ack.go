@@ -99,13 +99,14 @@ func (m *Machine) findRelay(p *probe, name string) (int, bool) {
 }
 
 // noteLate counts a response that no request waits for. One over a stream is no
-// sign of a congestion: it is also late if its packets were lost.
+// sign of a congestion: it is also late if its packets were lost. Neither is one
+// of a member that has just returned, which was stopped.
 func (m *Machine) noteLate(from Path, seq uint32) {
 	if seq == m.rollCall.seq {
 		return
 	}
 	m.stats.MessagesLate++
-	if !from.Stream {
+	if !from.Stream && !m.table.failedSince(m.in.sender, m.now-m.ProbeInterval) {
 		m.health.NoteLate(seq)
 	}
 }

@@ -278,7 +278,7 @@ func (m *Machine) endCalls() (ended bool) {
 		}
 		if m.table.unsettled(k.ref) && m.health.AnsweredSince(m.now-m.ProbeInterval) {
 			m.keepVerdict(k.ref)
-		} else if alive && probes > 0 {
+		} else if alive && probes > 0 && !m.health.Lagging() { // otherwise its answers may wait here
 			probes--
 			m.probeNow(k.ref)
 		}

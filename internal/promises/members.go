@@ -27,12 +27,29 @@ func majorityEnds(h *history) string {
 			if names[t] == nil {
 				names[t] = h.namesInContact(t-majorityLimit, t)
 			}
-			if n := names[t][p.id]; n <= h.size/2 {
+			if n := names[t][p.id]; n <= h.size/2 && n+h.resumed(p, t) <= h.size/2 {
 				return fmt.Sprintf("at %v, Majority(%d) is true on %v, whose side has had %d members for %v", round(t), h.size, p, n, majorityLimit)
 			}
 		}
 	}
 	return ""
+}
+
+// resumed returns the number of other processes whose pause has ended in the last
+// majorityLimit. They answer requests that reached their hosts before a cut.
+func (h *history) resumed(p *record, t time.Duration) (n int) {
+	for _, q := range h.processes {
+		if q != p && slices.ContainsFunc(q.pauses, func(s span) bool { return s.to <= t && t-s.to < majorityLimit && h.reached(p, q, s.to) }) {
+			n++
+		}
+	}
+	return n
+}
+
+// reached reports whether the link between two processes was not cut all the time
+// shortly before t.
+func (h *history) reached(p, q *record, t time.Duration) bool {
+	return !h.always(t-pauseLimit, t, func(ph *phase) bool { return ph.links.quality(p.place, q.place) == apart })
 }
 
 // namesInContact returns, by id, the number of names on the side of each process.

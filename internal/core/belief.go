@@ -89,6 +89,7 @@ func (m *Machine) addMember(u *wire.Update, spread bool) {
 		}
 		m.forget(oldest)
 	}
+	m.rush.noteJoin(&m.env)
 	m.setState(m.table.add(m.table.keepIdentity(identityOf(u))), u, heardReason(u), spread)
 }
 

@@ -80,15 +80,16 @@ func TestCongestionHoldsManySuspects(t *testing.T) {
 	}
 }
 
-// After the last sign of an overload, a crowd of suspects waits while some of
-// them still refute. Without an overload it does not wait.
+// After the last sign of an overload, or a rush of joins, a crowd of suspects waits
+// while some of them still refute. Otherwise it does not wait.
 func TestOverloadHoldsCrowdOfSuspects(t *testing.T) {
 	for _, test := range []struct {
 		paused      bool
+		members     int
 		least, most time.Duration
-	}{{false, 0, 5 * time.Second}, {true, 17 * time.Second, 25 * time.Second}} {
+	}{{false, 40, 0, 5 * time.Second}, {true, 40, 17 * time.Second, 25 * time.Second}, {false, 200, 17 * time.Second, 25 * time.Second}} {
 		b := newBench(t)
-		b.meet(append(numbered(40), "a", "b")...)
+		b.meet(append(numbered(test.members), "a", "b")...)
 		for _, name := range numbered(30) {
 			b.gossip("a", claim(name, 0, wire.Suspect, "a"), claim(name, 0, wire.Suspect, "b"))
 		}

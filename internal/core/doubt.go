@@ -339,7 +339,7 @@ const (
 // heldUntil returns the time until which a congestion holds a suspicion. The
 // port of a member that is only slow does not refuse connections.
 func (m *Machine) heldUntil(s *suspicion) time.Duration {
-	if len(m.suspicions.heap) < manySuspects && !s.inCrowd || m.table.row(s.ref).refuses {
+	if len(m.suspicions.heap) < manySuspects && !m.inCrowd(s) || m.table.row(s.ref).refuses {
 		return 0
 	}
 	until, delay := m.health.Congestion()
@@ -350,9 +350,9 @@ func (m *Machine) heldUntil(s *suspicion) time.Duration {
 	return max(until, min(max(s.began, m.suspicions.refutedLate)+heldPeriods*m.ProbeInterval, s.began+crowdPeriods*m.ProbeInterval))
 }
 
-// inCrowd reports whether a suspect is or was one of a crowd in an overload.
+// inCrowd reports whether a suspect is or was in a rush, or one of many in an overload.
 func (m *Machine) inCrowd(s *suspicion) bool {
-	return s.inCrowd || len(m.suspicions.heap) >= crowdSuspects && m.health.Overloaded()
+	return s.inCrowd || m.now < m.rush.until || len(m.suspicions.heap) >= crowdSuspects && m.health.Overloaded()
 }
 
 // lastCallTimeout returns the time from a last call to the next attempt at a

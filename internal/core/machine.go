@@ -39,6 +39,7 @@ type Machine struct {
 	untold     untold
 	recent     recent
 	rollCall   rollCall
+	rush       rush
 	solitude   solitude
 	reconnects reconnects
 	questions  questions

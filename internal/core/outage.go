@@ -81,3 +81,19 @@ func (m *Machine) probeMany() {
 		m.probeNow(ref)
 	}
 }
+
+// rush is a time in which many members join. That overloads the hosts that they
+// share, also if this node runs on time.
+type rush struct {
+	joins load
+	until time.Duration
+}
+
+// More than rushJoins in rushPeriods are a rush, which lasts as long again.
+const rushJoins, rushPeriods = 128, 10
+
+func (r *rush) noteJoin(e *env) {
+	if window := rushPeriods * e.ProbeInterval; !r.joins.add(e.now, window, rushJoins) {
+		r.until = e.now + window
+	}
+}

@@ -149,8 +149,8 @@ func (a *asking) answer(r *reply) bool {
 
 // changed stops waiting for a member that no longer runs, or runs as another
 // process. An event can be older than the question, so the present state of the
-// member has to agree with it. That state alone would end the question too soon,
-// while the last answer of the member still waits for its callback.
+// member has to agree with it. That state alone would end the question too
+// soon, while the last answer of the member still waits for its callback.
 func (a *asking) changed(event, present swim.Member) {
 	a.mu.Lock()
 	defer a.mu.Unlock()

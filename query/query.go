@@ -19,8 +19,8 @@
 //
 // All members that are asked need this package. A payload has at most 64 KiB,
 // an answer 1023 KiB, and a name 64 bytes. A node asks at most 256 questions at
-// a time. It answers up to 64 of one member and 256 in all; the busier it is, the
-// fewer of each member, so that none can keep the others out.
+// a time. It answers up to 64 of one member and 256 in all; the busier it is,
+// the fewer of each member, so that none can keep the others out.
 package query
 
 import (

@@ -12,7 +12,8 @@ import (
 
 // slots limits the work that is done for askers at the same time. An asker that
 // cannot be reached, or whose questions take long, holds its slots for seconds.
-// So it gets another one only while it leaves several free for each that it has.
+// So it gets another one only while it leaves several free for each that it
+// has.
 type slots struct {
 	mu   sync.Mutex
 	used int

@@ -27,8 +27,8 @@ const (
 // and does not depend on clocks.
 type sessionID [saltAt - sessionAt]byte
 
-// twin returns the ID of the sender's session in the other lane. A receiver that
-// knows one of the two admits the other without its own clock; see admit.
+// twin returns the ID of the sender's session in the other lane. A receiver
+// that knows one of the two admits the other without its own clock; see admit.
 func (id sessionID) twin() sessionID {
 	id[len(id)-1] ^= 1
 	return id

@@ -197,8 +197,8 @@ type pause struct{ resume, kill func() }
 // Local, Member, Members and All return what the node knew before, and so does
 // Majority for five probe intervals. Its other methods, Stats included, may
 // block until it resumes. Callbacks for events from before the pause still run.
-// Kill and Vanish end a paused node. Pause does nothing if the node is paused or
-// has stopped.
+// Kill and Vanish end a paused node. Pause does nothing if the node is paused
+// or has stopped.
 func (c *Cluster) Pause(i int) {
 	c.t.Helper()
 	n := c.Nodes[i]

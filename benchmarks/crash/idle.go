@@ -16,7 +16,8 @@ const (
 	idleWindow   = 20 * time.Second
 )
 
-// idle measures the CPU and the packets of processes in a cluster in which nothing changes.
+// idle measures the CPU and the packets of processes in a cluster in which
+// nothing changes.
 func idle(ctx context.Context, b *bench) error {
 	b.Title("What an idle process costs")
 	b.Note("CPU of all processes for %v, %v after all see all. Bare sockets send a ping a second and answer it, which is the least that", idleWindow, idleSettling)

@@ -3,8 +3,9 @@
 // SIGSTOP, continues them after a while, and repeats that.
 //
 // A pause of up to 5 s must fail no member, and a longer one should be known to
-// all soon. A stopped node misses all answers, and must not declare others failed
-// for that. The command fails if swim reports a failure against these rules.
+// all soon. A stopped node misses all answers, and must not declare others
+// failed for that. The command fails if swim reports a failure against these
+// rules.
 //
 //	go run ./stall                 32 processes, four stopped for 1, 3, 4, 5 and 20 s, ten times each, in about 18 minutes
 //	go run ./stall -run swim       without memberlist

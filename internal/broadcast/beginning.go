@@ -108,8 +108,8 @@ func (m *Machine) asksOthers(o *origin) bool {
 }
 
 // knowsBeginning reports whether the result of beginning is exact, or that of a
-// node that has heard earlier broadcasts than the member. Those that it has missed
-// itself may be for the member too.
+// node that has heard earlier broadcasts than the member. Those that it has
+// missed itself may be for the member too.
 func (m *Machine) knowsBeginning(o *origin, at uint64, known time.Duration) bool {
 	return o == m.self || known > 0 && o.next > 0 && at > o.torn && (at > o.first || o.first == 1)
 }

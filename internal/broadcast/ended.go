@@ -10,19 +10,20 @@ import (
 
 // A process may broadcast and end while a member is paused or cut off, as in a
 // rolling update. Only its origin can show the gap then. So an origin outlives
-// its process: it counts in the marks and is listed until ForgetAfter has passed
-// since its last broadcast, and any member can tell any other one of it.
+// its process: it counts in the marks and is listed until ForgetAfter has
+// passed since its last broadcast, and any member can tell any other one of it.
 //
 // The entry of such an origin has the age of the last broadcast. A member that
 // joined before that is owed the broadcasts, even if it never met the process.
-// One that joined later adopts the origin without telling its user. So all marks
-// become equal again, and the knowledge survives the members that had it first.
+// One that joined later adopts the origin without telling its user. So all
+// marks become equal again, and the knowledge survives the members that had it
+// first.
 
 // clock returns the time with the pauses of this process, as others count it.
 func (m *Machine) clock() time.Duration { return m.now + m.paused }
 
-// age returns the Key of the entry of an origin: the milliseconds since its last
-// broadcast if the process is not live, and otherwise "".
+// age returns the Key of the entry of an origin: the milliseconds since its
+// last broadcast if the process is not live, and otherwise "".
 func (m *Machine) age(o *origin) string {
 	if o == m.self || m.isLive(o) {
 		return ""
@@ -68,8 +69,9 @@ func (m *Machine) listedOrigin(b *wire.Broadcast, known bool) *origin {
 	return o
 }
 
-// hearEnded processes the next number of a process that is not live, and the time
-// of the broadcast before it. offered reports that this node can still get some.
+// hearEnded processes the next number of a process that is not live, and the
+// time of the broadcast before it. offered reports that this node can still get
+// some.
 func (m *Machine) hearEnded(o *origin, next uint64, last time.Duration, offered bool) {
 	if next < o.next {
 		return
@@ -95,9 +97,9 @@ func (m *Machine) reviewAt(at time.Duration) {
 	m.sweepAt(m.nextReview)
 }
 
-// review takes the origins of ended processes out of the mark when their time is
-// over. They are forgotten ForgetAfter later: until then another member may list
-// one, and its broadcasts would be told as missing.
+// review takes the origins of ended processes out of the mark when their time
+// is over. They are forgotten ForgetAfter later: until then another member may
+// list one, and its broadcasts would be told as missing.
 func (m *Machine) review() {
 	if m.now < m.nextReview {
 		m.sweepAt(m.nextReview)
@@ -132,8 +134,8 @@ func (m *Machine) review() {
 	}
 }
 
-// forgetReplaced forgets the oldest origin of a process that is not in the member
-// list any more. Those must not make the Machine full.
+// forgetReplaced forgets the oldest origin of a process that is not in the
+// member list any more. Those must not make the Machine full.
 func (m *Machine) forgetReplaced() {
 	var oldest *origin
 	for _, o := range m.origins {

@@ -141,9 +141,9 @@ func (m *Machine) speaker(name string, epoch uint64) (wire.Member, bool) {
 
 // The mark of a node is a sum over its origins, also of processes that have
 // ended (ended.go). Each adds a hash of the number of its next broadcast, so
-// members that know the same broadcasts have the same mark. Pings and acks carry
-// it. So two members notice within seconds if one of them has missed something,
-// at no further cost.
+// members that know the same broadcasts have the same mark. Pings and acks
+// carry it. So two members notice within seconds if one of them has missed
+// something, at no further cost.
 
 // Values of a mark that are no sum.
 const (

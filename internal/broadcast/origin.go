@@ -251,8 +251,8 @@ func (m *Machine) hearOne(o *origin, b *wire.Broadcast, via *wire.Member, repair
 	}
 }
 
-// fewQueued is the number of queued broadcasts up to which each is sent as often
-// as passLimit says.
+// fewQueued is the number of queued broadcasts up to which each is sent as
+// often as passLimit says.
 const fewQueued = 8
 
 // hearAgain counts a repeated broadcast as sent if many wait: its sender would

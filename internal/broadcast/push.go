@@ -45,8 +45,8 @@ func (m *Machine) enqueue(it *item) {
 	}
 }
 
-// Repeat queues the broadcasts again that came since a time, because the packets
-// with them were lost.
+// Repeat queues the broadcasts again that came since a time, because the
+// packets with them were lost.
 func (m *Machine) Repeat(now, since time.Duration) {
 	m.begin(now)
 	for it := m.kept.oldest; it != nil; it = it.newer {

@@ -99,8 +99,8 @@ func (m *Machine) findRelay(p *probe, name string) (int, bool) {
 }
 
 // noteLate counts a response that no request waits for. One over a stream is no
-// sign of a congestion: it is also late if its packets were lost. Neither is one
-// of a member that has just returned, which was stopped.
+// sign of a congestion: it is also late if its packets were lost. Neither is
+// one of a member that has just returned, which was stopped.
 func (m *Machine) noteLate(from Path, seq uint32) {
 	if seq == m.rollCall.seq {
 		return

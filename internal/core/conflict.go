@@ -114,7 +114,8 @@ func (r *refutation) yieldTo(u *wire.Update) {
 	}
 }
 
-// reclaimName takes the name back from a successor that has not refuted in time.
+// reclaimName takes the name back from a successor that has not refuted in
+// time.
 func (r *refutation) reclaimName() {
 	if r.now < r.successor.deadline() {
 		return

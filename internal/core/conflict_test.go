@@ -69,7 +69,8 @@ func TestYieldingLastsWhileTheSuccessorRefutes(t *testing.T) {
 	}
 }
 
-// If the members have forgotten the successor, they may list this process again.
+// If the members have forgotten the successor, they may list this process
+// again.
 func TestYieldingEndsWithoutNewsOfTheSuccessor(t *testing.T) {
 	b := yielding(t)
 	b.until(b.now + time.Minute)

@@ -80,8 +80,8 @@ func TestCongestionHoldsManySuspects(t *testing.T) {
 	}
 }
 
-// After the last sign of an overload, or a rush of joins, a crowd of suspects waits
-// while some of them still refute. Otherwise it does not wait.
+// After the last sign of an overload, or a rush of joins, a crowd of suspects
+// waits while some of them still refute. Otherwise it does not wait.
 func TestOverloadHoldsCrowdOfSuspects(t *testing.T) {
 	for _, test := range []struct {
 		paused      bool

@@ -10,11 +10,11 @@ import (
 // Contact means that another node answers this one. That its packets arrive
 // is not enough, and neither is the word of others that it lives.
 //
-// The rows say what the cluster believes. The users of this node may see a worse,
-// private state, which no other node is told: a member is suspect to them if it
-// has missed a roll call (rollcall.go), and failed if this node has given up
-// all (solitude.go) or doubts its return. Only an answer of the member ends that. So Majority can count
-// the members that the users see as alive.
+// The rows say what the cluster believes. The users of this node may see a
+// worse, private state, which no other node is told: a member is suspect to
+// them if it has missed a roll call (rollcall.go), and failed if this node has
+// given up all (solitude.go) or doubts its return. Only an answer of the member
+// ends that. So Majority can count the members that the users see as alive.
 
 // isAnswer reports whether a message shows that its sender hears this node, and
 // did so lately: a paused process responds to old pings, and finds old streams.
@@ -146,10 +146,11 @@ func (m *Machine) privateAfter(ref wire.Ref, before *wire.Member, u *wire.Update
 	return 0
 }
 
-// needsAnswer reports whether a member that joins or returns has to answer before
-// it counts. Where a cut is in one direction, news still comes from the other
-// side. A node that has nearly all members saves those packets, since one more
-// decides no majority. A member that has to answer is passed on with a Cause.
+// needsAnswer reports whether a member that joins or returns has to answer
+// before it counts. Where a cut is in one direction, news still comes from the
+// other side. A node that has nearly all members saves those packets, since one
+// more decides no majority. A member that has to answer is passed on with a
+// Cause.
 func (m *Machine) needsAnswer(known bool, u *wire.Update) bool {
 	vouched := m.in.answer || m.in.from != wire.Self && m.table.row(m.in.from).present() == 1
 	unanswered := u.State == wire.Alive && u.Cause != 0

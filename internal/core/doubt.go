@@ -19,8 +19,8 @@ import (
 //	7. isolation     when a node that hears no other one gives up all members
 //
 // The functions change nothing. Their callers act on the answers. Most ask
-// m.health whether the silence may be that of this node. Packages node and watch
-// have delays of their own. docs/detection.md has all in one table.
+// m.health whether the silence may be that of this node. Packages node and
+// watch have delays of their own. docs/detection.md has all in one table.
 
 // 1. Probe
 
@@ -350,7 +350,8 @@ func (m *Machine) heldUntil(s *suspicion) time.Duration {
 	return max(until, min(max(s.began, m.suspicions.refutedLate)+heldPeriods*m.ProbeInterval, s.began+crowdPeriods*m.ProbeInterval))
 }
 
-// inCrowd reports whether a suspect is or was in a rush, or one of many in an overload.
+// inCrowd reports whether a suspect is or was in a rush, or one of many in an
+// overload.
 func (m *Machine) inCrowd(s *suspicion) bool {
 	return s.inCrowd || m.now < m.rush.until || len(m.suspicions.heap) >= crowdSuspects && m.health.Overloaded()
 }
@@ -389,8 +390,8 @@ func (m *Machine) fewAccusers() bool {
 
 // doubtsFailure reports whether the verdict of another node about a live member
 // only begins a suspicion here, and confirms none. After a partition, each half
-// lists the other one as failed. And the accuser of a paused member may not have
-// reached its host.
+// lists the other one as failed. And the accuser of a paused member may not
+// have reached its host.
 func (m *Machine) doubtsFailure(ref wire.Ref, u *wire.Update, fromList bool) bool {
 	s := m.suspicions.of(ref)
 	paused := s != nil && s.cause == wire.Paused && u.Cause < wire.Paused && m.now < s.began+m.PauseGrace
@@ -401,8 +402,8 @@ func (m *Machine) doubtsFailure(ref wire.Ref, u *wire.Update, fromList bool) boo
 // checkTrips its time in round trips.
 const checkShare, checkTrips = 25, 4
 
-// checkTime returns the time for which any other verdict waits for the answer to
-// a ping: it may come from the other side of a cut. One without a suspicion
+// checkTime returns the time for which any other verdict waits for the answer
+// to a ping: it may come from the other side of a cut. One without a suspicion
 // before it most likely does, and waits for a whole probe. One with the cause
 // Ended does not wait, also if a suspicion led to it and no proof.
 func (m *Machine) checkTime(ref wire.Ref, u *wire.Update) (wait time.Duration, probe bool) {

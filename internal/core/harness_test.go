@@ -98,7 +98,8 @@ func claim(name string, incarnation uint32, s wire.State, from string) wire.Upda
 	}}
 }
 
-// unanswered returns u as an accuser sends it that has heard nothing from the host.
+// unanswered returns u as an accuser sends it that has heard nothing from the
+// host.
 func unanswered(u wire.Update) wire.Update {
 	u.Cause = wire.Silent
 	return u

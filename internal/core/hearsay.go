@@ -9,9 +9,9 @@ import (
 )
 
 // hearsay holds the verdicts of other nodes while this one checks them. The
-// member gets a ping with a suspicion, and its ack refutes both. Otherwise a cut
-// that lasted about as long as a suspicion would make members fail on their own
-// side when it ends. It has at most one verdict for each row.
+// member gets a ping with a suspicion, and its ack refutes both. Otherwise a
+// cut that lasted about as long as a suspicion would make members fail on their
+// own side when it ends. It has at most one verdict for each row.
 type hearsay struct {
 	verdicts  map[wire.Ref]verdictCheck
 	ends      []checkEnd    // the earliest first
@@ -36,9 +36,9 @@ func (h *hearsay) deadline() time.Duration {
 	return h.ends[0].at
 }
 
-// checkVerdict starts the check of a verdict that supersedes the row, and reports
-// whether it needs one. A short check passes the verdict on at once, so that the
-// checks of all nodes overlap.
+// checkVerdict starts the check of a verdict that supersedes the row, and
+// reports whether it needs one. A short check passes the verdict on at once, so
+// that the checks of all nodes overlap.
 func (m *Machine) checkVerdict(ref wire.Ref, u *wire.Update, spread bool) bool {
 	wait, probe := m.checkTime(ref, u)
 	if wait == 0 {

@@ -74,8 +74,8 @@ func (a *antiEntropy) knock(addr string, seq uint32) uint32 {
 	return seq
 }
 
-// KnockDigests is the payload of a knock. A response has at most three times the
-// size of its request, so this leaves room for the longest name, also after
+// KnockDigests is the payload of a knock. A response has at most three times
+// the size of its request, so this leaves room for the longest name, also after
 // compression. It is read-only.
 var KnockDigests = func() []byte {
 	digests := make([]byte, 128)

@@ -15,8 +15,8 @@ import (
 // as the Cause of the suspicion, since the first verdict of any node counts.
 //
 // A proxy may accept for a process that has ended. Most then close the stream,
-// some only after retries: that ends the grace. If one holds it, the watchers of
-// the process still see its end, and their Cause wins.
+// some only after retries: that ends the grace. If one holds it, the watchers
+// of the process still see its end, and their Cause wins.
 
 // Accepted reports that the host of the target has accepted the stream of the
 // ping with number seq. A later Unsent takes that back.
@@ -66,13 +66,14 @@ func (m *Machine) seeksCause(s *suspicion) bool {
 	return m.cfg.Streams && m.PauseGrace > 0 && (s.cause == 0 || s.cause == wire.Silent && s.relayAsked)
 }
 
-// askLead returns the time before the end of a suspicion at which this node tries
-// a stream besides that of a last call, or 0. One lost packet must not make a
-// paused process look vanished.
+// askLead returns the time before the end of a suspicion at which this node
+// tries a stream besides that of a last call, or 0. One lost packet must not
+// make a paused process look vanished.
 //
-// An accuser tries before its last call, so that the others hear of the cause in
-// time. Most suspicions are refuted before, and cost no stream. Another node may
-// miss that gossip, and tries at the last moment: by then most have the verdict.
+// An accuser tries before its last call, so that the others hear of the cause
+// in time. Most suspicions are refuted before, and cost no stream. Another node
+// may miss that gossip, and tries at the last moment: by then most have the
+// verdict.
 func (m *Machine) askLead(s *suspicion) time.Duration {
 	switch {
 	case !m.cfg.Streams || m.PauseGrace == 0 || s.cause >= wire.Paused || s.asked:
@@ -93,8 +94,8 @@ func (m *Machine) askHost(s *suspicion) {
 	}
 }
 
-// raiseCause gives a suspicion a greater cause, and reports whether that is news
-// for other members.
+// raiseCause gives a suspicion a greater cause, and reports whether that is
+// news for other members.
 func (m *Machine) raiseCause(s *suspicion, cause wire.Cause) bool {
 	if cause <= s.cause {
 		return false

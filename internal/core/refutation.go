@@ -13,8 +13,8 @@ import (
 // refutation answers the question: may this node say that it lives? It owns the
 // local member's identity and incarnation. Usually it refutes an accusation at
 // once. It waits if this node is declared failed again and again
-// (probation.go), is not reached at the address that it announces (reach.go), or
-// has been replaced by another process (conflict.go).
+// (probation.go), is not reached at the address that it announces (reach.go),
+// or has been replaced by another process (conflict.go).
 type refutation struct {
 	*env
 	table    *table

@@ -14,10 +14,11 @@ import (
 // Majority meanwhile.
 //
 // A quiet cluster has no roll calls. A node calls the roll when its probe of an
-// alive member fails, and after a pause. It pings all members, then again and through relays. Those that
-// stay silent are suspect to its users, and get a probe. If that is more than the
-// one suspect, the members that have answered call the roll too. Every cut
-// separates two neighbours on the ring, so it is noticed on both sides.
+// alive member fails, and after a pause. It pings all members, then again and
+// through relays. Those that stay silent are suspect to its users, and get a
+// probe. If that is more than the one suspect, the members that have answered
+// call the roll too. Every cut separates two neighbours on the ring, so it is
+// noticed on both sides.
 //
 // In a larger cluster, a sample stands for all members. If most of it answers,
 // the others are taken to do so as well, and likewise if hardly any does.
@@ -121,8 +122,8 @@ func (m *Machine) askSoon(ref wire.Ref) {
 }
 
 // callAfterPause makes up for the time in which this process could not notice a
-// cut. If there is none left for answers, they have to come first. It has to precede
-// health.NotePause: only a congestion before the pause is an overload.
+// cut. If there is none left for answers, they have to come first. It has to
+// precede health.NotePause: only a congestion before the pause is an overload.
 func (m *Machine) callAfterPause(pause time.Duration) {
 	c := &m.rollCall
 	if m.savesCalls() {
@@ -151,7 +152,8 @@ func (m *Machine) callAfterPause(pause time.Duration) {
 	}
 }
 
-// advanceRollCall sends the tries that are due, and starts a roll call if that is.
+// advanceRollCall sends the tries that are due, and starts a roll call if that
+// is.
 func (m *Machine) advanceRollCall() {
 	c := &m.rollCall
 	if m.now >= c.next {
@@ -205,8 +207,8 @@ func (m *Machine) startCall(ref wire.Ref, sampled bool) {
 }
 
 // sendCall pings a member. The ping takes no updates from the Disseminator,
-// which would be used up on members that are cut off. One try uses a stream: the
-// first if packets are blocked, and otherwise a late one.
+// which would be used up on members that are cut off. One try uses a stream:
+// the first if packets are blocked, and otherwise a late one.
 func (m *Machine) sendCall(k *call, seq uint32) {
 	c := &m.rollCall
 	stream := !k.streamed && c.streams < maxCallStreams && (m.blocksPackets(k.ref) || k.tries >= callTries-1 && m.triesStreams())
@@ -254,8 +256,8 @@ func (m *Machine) ackCall(msg *wire.Message) bool {
 	return true
 }
 
-// endCalls ends the calls that have had all their tries, and reports whether there
-// were any.
+// endCalls ends the calls that have had all their tries, and reports whether
+// there were any.
 func (m *Machine) endCalls() (ended bool) {
 	c := &m.rollCall
 	missed := 0

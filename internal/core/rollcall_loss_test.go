@@ -8,8 +8,8 @@ import (
 	"github.com/swim-go/swim/internal/sim"
 )
 
-// Among thousands of calls, one is lost by chance. If that made all members call
-// the roll, each round would cause the next one.
+// Among thousands of calls, one is lost by chance. If that made all members
+// call the roll, each round would cause the next one.
 func TestLossCausesNoChainOfRollCalls(t *testing.T) {
 	const size, seconds = 64, 60
 	s := settled(1, size)

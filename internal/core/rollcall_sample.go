@@ -5,8 +5,8 @@ import (
 	"github.com/swim-go/swim/wire"
 )
 
-// This file chooses the members for a roll call, and draws the conclusions about
-// those that were not asked.
+// This file chooses the members for a roll call, and draws the conclusions
+// about those that were not asked.
 
 // sample counts the calls that stand for all members.
 type sample struct {
@@ -59,7 +59,8 @@ func (m *Machine) callPrivate() {
 	}
 }
 
-// weighSample applies the result of a sample to the members that were not asked.
+// weighSample applies the result of a sample to the members that were not
+// asked.
 func (m *Machine) weighSample() {
 	c := &m.rollCall
 	switch s := c.sample; {

@@ -46,7 +46,8 @@ var cuts = map[string]func(s *sim.Sim, a, b string){
 	"deaf":      func(s *sim.Sim, a, b string) { s.Net.Block(b, a) },
 }
 
-// A side of at most half loses the majority within 10 s, and the other one keeps it.
+// A side of at most half loses the majority within 10 s, and the other one
+// keeps it.
 func TestMajorityAfterCut(t *testing.T) {
 	effort.Long(t)
 	sizes := [][2]int{{2, 1}, {3, 1}, {4, 2}, {5, 2}, {9, 4}, {33, 2}, {33, 16}, {101, 2}}

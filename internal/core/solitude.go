@@ -43,9 +43,10 @@ func (m *Machine) startSolitude() {
 	}
 }
 
-// leaveSolitude ends the solitude, because an answer has arrived. The only other
-// member is told that this node declared it failed: it may have been paused, and
-// then does not know. With more members, it was this node that the others missed.
+// leaveSolitude ends the solitude, because an answer has arrived. The only
+// other member is told that this node declared it failed: it may have been
+// paused, and then does not know. With more members, it was this node that the
+// others missed.
 func (m *Machine) leaveSolitude() {
 	sender, alone := m.in.from, m.solitude.alone
 	m.solitude.alone = false

@@ -7,11 +7,11 @@ import (
 )
 
 // untold has the verdicts that members may not have heard, although they have
-// returned. One that was paused briefly refutes the suspicion first, and one that
-// could not receive returns with any change. Then no member holds it for failed
-// any more. Programs drop leases and caches when they were declared failed, so
-// each ping repeats the verdict until one is answered, and one of those members
-// gets a ping in each period.
+// returned. One that was paused briefly refutes the suspicion first, and one
+// that could not receive returns with any change. Then no member holds it for
+// failed any more. Programs drop leases and caches when they were declared
+// failed, so each ping repeats the verdict until one is answered, and one of
+// those members gets a ping in each period.
 type untold []owedVerdict
 
 type owedVerdict struct {
@@ -20,8 +20,8 @@ type owedVerdict struct {
 	seq         uint32 // of the last ping that had it
 }
 
-// maxUntold is the maximum number of those. More members return together after a
-// partition, and hear of it from many.
+// maxUntold is the maximum number of those. More members return together after
+// a partition, and hear of it from many.
 const maxUntold = 64
 
 func (u untold) find(ref wire.Ref) int {
@@ -34,8 +34,8 @@ func (u *untold) remove(ref wire.Ref) {
 	}
 }
 
-// oweVerdict notes that a member was failed here in an incarnation. urgent tells
-// it at once.
+// oweVerdict notes that a member was failed here in an incarnation. urgent
+// tells it at once.
 func (m *Machine) oweVerdict(ref wire.Ref, incarnation uint32, urgent bool) {
 	v := owedVerdict{ref: ref, incarnation: incarnation}
 	if m.untold.remove(ref); len(m.untold) < maxUntold {

@@ -93,8 +93,8 @@ func (h *Local) NoteMessage(from wire.Ref, stream bool) {
 	}
 }
 
-// NoteAnswer records a message that shows that another node hears this one. Only
-// that is contact, and ends an isolation.
+// NoteAnswer records a message that shows that another node hears this one.
+// Only that is contact, and ends an isolation.
 func (h *Local) NoteAnswer() {
 	h.answered = wait{since: h.now}
 	if h.isolated { // probes without a response said nothing about this node

@@ -15,7 +15,8 @@ import (
 	"github.com/swim-go/swim/transport"
 )
 
-// cutCluster is a cluster on a local network that records the events of each node.
+// cutCluster is a cluster on a local network that records the events of each
+// node.
 type cutCluster struct {
 	*swimtest.Cluster
 	mu     sync.Mutex

@@ -9,8 +9,8 @@ import (
 	"github.com/swim-go/swim"
 )
 
-// laggard is a Delegate with one slow kind of callbacks. It notes when each kind
-// was last called.
+// laggard is a Delegate with one slow kind of callbacks. It notes when each
+// kind was last called.
 type laggard struct {
 	swim.DelegateFuncs
 	n    network

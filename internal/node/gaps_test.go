@@ -77,7 +77,8 @@ func (c *gapCluster) want(at int, from string, want int) {
 	}
 }
 
-// wantQuiet checks that nodes send little more than a ping and an ack in each second.
+// wantQuiet checks that nodes send little more than a ping and an ack in each
+// second.
 func (c *gapCluster) wantQuiet(d time.Duration) {
 	c.t.Helper()
 	sent := func() (sum int) {
@@ -93,8 +94,8 @@ func (c *gapCluster) wantQuiet(d time.Duration) {
 	}
 }
 
-// Node 2 is cut off while node 1 broadcasts and restarts. Then it reaches only the
-// last process, which has received none of those broadcasts.
+// Node 2 is cut off while node 1 broadcasts and restarts. Then it reaches only
+// the last process, which has received none of those broadcasts.
 func TestGapsAreToldAfterRestarts(t *testing.T) {
 	for _, restarts := range []int{1, 3} {
 		for _, away := range []time.Duration{0, 25 * time.Second, 10 * time.Minute} {
@@ -124,8 +125,8 @@ func TestGapsAreToldAfterRestarts(t *testing.T) {
 	}
 }
 
-// All members that had the broadcasts are replaced while node 2 is cut off, and it
-// has never met one of the senders.
+// All members that had the broadcasts are replaced while node 2 is cut off, and
+// it has never met one of the senders.
 func TestGapsOutliveTheirWitnesses(t *testing.T) {
 	repeatable.Test(t, func(t *testing.T) {
 		c := newGapCluster(t, 3, 0)
@@ -156,8 +157,8 @@ func TestGapsOutliveTheirWitnesses(t *testing.T) {
 	})
 }
 
-// Members forget an ended process at different times, and must not tell each other
-// of it again.
+// Members forget an ended process at different times, and must not tell each
+// other of it again.
 func TestEndedProcessesAreForgottenQuietly(t *testing.T) {
 	repeatable.Test(t, func(t *testing.T) {
 		c := newGapCluster(t, 3, 2*time.Minute)
@@ -173,8 +174,8 @@ func TestEndedProcessesAreForgottenQuietly(t *testing.T) {
 	})
 }
 
-// Processes broadcast and restart on either side of changing partitions. Those that
-// live throughout account for all broadcasts.
+// Processes broadcast and restart on either side of changing partitions. Those
+// that live throughout account for all broadcasts.
 func TestGapsInRandomSchedules(t *testing.T) {
 	effort.Long(t)
 	for i := range effort.Rounds(5, 200) {

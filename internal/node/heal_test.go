@@ -9,8 +9,9 @@ import (
 	"github.com/swim-go/swim/internal/effort"
 )
 
-// Without seeds, the sides of a partition merge within a few intervals, although
-// most failed members are dead and one side is at other addresses by then.
+// Without seeds, the sides of a partition merge within a few intervals,
+// although most failed members are dead and one side is at other addresses by
+// then.
 func TestPartitionHealsAfterChurn(t *testing.T) {
 	effort.Long(t)
 	bubble(t, func(t *testing.T, n network) {

@@ -13,10 +13,10 @@ import (
 // does. Probes are short, so they do not show it. While a node sends long
 // packets, it checks the path to one of their receivers in each period, with a
 // ping of the maximum size (as in RFC 8899). If short pings get acks and long
-// ones never do, the path is narrow, and the node splits its packets (split.go).
-// It does so for all members: a network with one such path likely has more, and
-// short packets only cost headers. A node that sends no long packets checks
-// nothing.
+// ones never do, the path is narrow, and the node splits its packets
+// (split.go). It does so for all members: a network with one such path likely
+// has more, and short packets only cost headers. A node that sends no long
+// packets checks nothing.
 
 const (
 	// safePacketBytes is the size of a packet that passes any path. Each host

@@ -32,8 +32,8 @@ func (n narrowed) WritePacket(p []byte, to string) error {
 	return n.Memory.WritePacket(p, to)
 }
 
-// narrowCluster is a cluster on paths that drop long packets. It counts what its
-// nodes deliver and log.
+// narrowCluster is a cluster on paths that drop long packets. It counts what
+// its nodes deliver and log.
 type narrowCluster struct {
 	*swimtest.Cluster
 	t       *testing.T
@@ -91,8 +91,8 @@ func (c *narrowCluster) Write(line []byte) (int, error) {
 	return c.log.Write(line)
 }
 
-// wantWarning checks that no member has failed, and that the nodes have logged the
-// narrow path alone, or nothing.
+// wantWarning checks that no member has failed, and that the nodes have logged
+// the narrow path alone, or nothing.
 func (c *narrowCluster) wantWarning(want bool) {
 	c.t.Helper()
 	c.mu.Lock()

@@ -131,7 +131,8 @@ type oneWay struct{ *transport.Memory }
 
 func (oneWay) FromAnyPort() bool { return true }
 
-// halfCloseProxy ends a stream when this side stops writing, as many proxies do.
+// halfCloseProxy ends a stream when this side stops writing, as many proxies
+// do.
 type halfCloseProxy struct{ *transport.Memory }
 
 func (p halfCloseProxy) DialStream(ctx context.Context, to string) (net.Conn, error) {
@@ -241,7 +242,8 @@ func (c *pauseCluster) proxyFor(i int, serve func(net.Conn)) {
 	}()
 }
 
-// A proxy that accepts streams for a dead process does not make it a paused one.
+// A proxy that accepts streams for a dead process does not make it a paused
+// one.
 func TestProxyGivesNoGrace(t *testing.T) {
 	for name, proxy := range map[string]struct {
 		watches bool

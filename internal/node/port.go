@@ -90,7 +90,8 @@ type handler interface {
 }
 
 // failure is a request that was not sent, or got no response. One that is only
-// accepted so far takes the same way to the loop, so that the two stay in order.
+// accepted so far takes the same way to the loop, so that the two stay in
+// order.
 type failure struct {
 	seq      uint32
 	kind     uint8

@@ -8,17 +8,17 @@ import (
 	"github.com/swim-go/swim/wire"
 )
 
-// After a narrow path was found (narrow.go), no message relies on a long packet.
-// Its updates or broadcasts are spread over short ones. One that is too long by
-// itself gets a packet of its own, since this path may be wide, and also takes a
-// stream: a broadcast is announced, and an update goes in a ping.
+// After a narrow path was found (narrow.go), no message relies on a long
+// packet. Its updates or broadcasts are spread over short ones. One that is too
+// long by itself gets a packet of its own, since this path may be wide, and
+// also takes a stream: a broadcast is announced, and an update goes in a ping.
 
 // updateStreams is the maximum number of streams with long updates in a period.
 // Comparisons of the member lists bring the rest.
 const updateStreams = 20
 
-// sendPacket sends the packet with index i after an input, in parts if paths are
-// narrow. The error is that of port.send for the part with the Seq.
+// sendPacket sends the packet with index i after an input, in parts if paths
+// are narrow. The error is that of port.send for the part with the Seq.
 func (n *Node) sendPacket(p *core.Packet, i int, unknown bool) error {
 	if unknown || !n.isLong(p.Msg) { // parts would exceed the limit of a response to an unknown source
 		return n.port.send(p, i, unknown)

@@ -159,7 +159,8 @@ func (g *generator) upTo(most time.Duration) time.Duration {
 	return time.Duration(g.Int64N(int64(most))).Round(time.Millisecond)
 }
 
-// between returns a duration of which each order of magnitude is equally likely.
+// between returns a duration of which each order of magnitude is equally
+// likely.
 func (g *generator) between(least, most time.Duration) time.Duration {
 	return time.Duration(float64(least) * math.Pow(float64(most)/float64(least), g.Float64())).Round(time.Millisecond)
 }

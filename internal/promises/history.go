@@ -197,7 +197,8 @@ func (h *history) calm(from, to time.Duration, least quality) bool {
 		!slices.ContainsFunc(h.processes, func(p *record) bool { return overlaps(p.delayed, from, to) })
 }
 
-// settled reports whether the processes that ran to the end have found each other.
+// settled reports whether the processes that ran to the end have found each
+// other.
 func (h *history) settled() bool { return !h.split && h.disagreement == "" }
 
 func (p *record) String() string { return p.name }

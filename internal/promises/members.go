@@ -18,8 +18,8 @@ const (
 )
 
 // majorityEnds judges each side by itself: a node cannot know whether the
-// members that it does not reach have a majority. Names count, not places, since
-// a process under a new name is one more member.
+// members that it does not reach have a majority. Names count, not places,
+// since a process under a new name is one more member.
 func majorityEnds(h *history) string {
 	names := make(map[time.Duration][]int) // the number on the side of each process
 	for _, p := range h.processes {
@@ -35,8 +35,9 @@ func majorityEnds(h *history) string {
 	return ""
 }
 
-// resumed returns the number of other processes whose pause has ended in the last
-// majorityLimit. They answer requests that reached their hosts before a cut.
+// resumed returns the number of other processes whose pause has ended in the
+// last majorityLimit. They answer requests that reached their hosts before a
+// cut.
 func (h *history) resumed(p *record, t time.Duration) (n int) {
 	for _, q := range h.processes {
 		if q != p && slices.ContainsFunc(q.pauses, func(s span) bool { return s.to <= t && t-s.to < majorityLimit && h.reached(p, q, s.to) }) {
@@ -46,13 +47,14 @@ func (h *history) resumed(p *record, t time.Duration) (n int) {
 	return n
 }
 
-// reached reports whether the link between two processes was not cut all the time
-// shortly before t.
+// reached reports whether the link between two processes was not cut all the
+// time shortly before t.
 func (h *history) reached(p, q *record, t time.Duration) bool {
 	return !h.always(t-pauseLimit, t, func(ph *phase) bool { return ph.links.quality(p.place, q.place) == apart })
 }
 
-// namesInContact returns, by id, the number of names on the side of each process.
+// namesInContact returns, by id, the number of names on the side of each
+// process.
 func (h *history) namesInContact(from, to time.Duration) []int {
 	sides, counts := h.sidesDuring(from, to), make([]int, len(h.processes))
 	for i, p := range h.processes {
@@ -175,8 +177,9 @@ func goneIsDropped(h *history) string {
 	return ""
 }
 
-// sideGrew reports whether p came into contact with a process during a time. That
-// one can bring old news, and ends an isolation in which p could not judge.
+// sideGrew reports whether p came into contact with a process during a time.
+// That one can bring old news, and ends an isolation in which p could not
+// judge.
 func (h *history) sideGrew(p *record, from, to time.Duration) bool {
 	phases := h.during(from, to)
 	for i, ph := range phases[1:] {

@@ -16,7 +16,8 @@ const (
 	smallPayload = 200
 )
 
-// callLimits has the maximum duration of each call with a ctx that does not end.
+// callLimits has the maximum duration of each call with a ctx that does not
+// end.
 var callLimits = map[string]time.Duration{
 	"Send": 30 * time.Second, "Ask": 15 * time.Second, "Leave": 5 * time.Second, "Close": time.Second,
 	"SetMeta": time.Second, "Broadcast": time.Second,
@@ -70,8 +71,8 @@ func broadcastOrGap(h *history) string {
 	return ""
 }
 
-// unheard returns the maximum number of broadcasts of a process that p lacks. Each
-// question is one too.
+// unheard returns the maximum number of broadcasts of a process that p lacks.
+// Each question is one too.
 func (h *history) unheard(p, from *record) (n int) {
 	for _, c := range h.calls {
 		if c.by == from && (c.method == "Ask" || c.method == "Broadcast" && index(p.heard, c) < 0) {
@@ -195,7 +196,8 @@ func callsReturn(h *history) string {
 }
 
 // failedAlive reports whether a process was reported as failed while it ran. A
-// member that meets it then cannot know which of its broadcasts were told before.
+// member that meets it then cannot know which of its broadcasts were told
+// before.
 func (h *history) failedAlive(p *record) bool {
 	for _, e := range h.failuresOfLiving() {
 		if e.about == p {

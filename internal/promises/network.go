@@ -40,8 +40,8 @@ func (l link) with(s *step) link {
 	return l
 }
 
-// links has all links, by the places of the sender and the receiver. It is never
-// changed.
+// links has all links, by the places of the sender and the receiver. It is
+// never changed.
 type links [][]link
 
 func newLinks(places int, faults []*step) links {
@@ -71,8 +71,8 @@ type host struct {
 	down  bool // guarded by network.mu
 }
 
-// network adds faults to a network in memory, which only carries and delays. Its
-// own cuts cannot end one at a time: Heal ends all, and streams would pass
+// network adds faults to a network in memory, which only carries and delays.
+// Its own cuts cannot end one at a time: Heal ends all, and streams would pass
 // before the others are made again.
 type network struct {
 	memory *transport.MemoryNetwork

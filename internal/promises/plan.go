@@ -5,9 +5,9 @@
 //	                  ▲                                   │
 //	                  └────────────── shrink ─────────────┘
 //
-// A plan is data: faults and calls, each at a time. A history has the true state
-// of the network and the processes, and all that the nodes told their users. The
-// checkers read nothing else. CONTRIBUTING.md has the commands.
+// A plan is data: faults and calls, each at a time. A history has the true
+// state of the network and the processes, and all that the nodes told their
+// users. The checkers read nothing else. CONTRIBUTING.md has the commands.
 package promises
 
 import (

@@ -35,8 +35,8 @@ func TestPageHasEachPromise(t *testing.T) {
 	}
 }
 
-// bug is planted in a plan that keeps its promise otherwise. It is in a layer or
-// a setting of the nodes, or else in the history.
+// bug is planted in a plan that keeps its promise otherwise. It is in a layer
+// or a setting of the nodes, or else in the history.
 type bug struct {
 	promise, plan string
 	configure     func(place int, cfg *swim.Config)

@@ -93,8 +93,8 @@ func reportShrunk(t *testing.T, p plan, b breach) {
 		b, strings.ReplaceAll(p.String(), "; ", "\n\t"), p)
 }
 
-// TestHunt runs many seeds, and lists those that break each promise. A process can
-// only run one plan at a time, so it starts several.
+// TestHunt runs many seeds, and lists those that break each promise. A process
+// can only run one plan at a time, so it starts several.
 func TestHunt(t *testing.T) {
 	if *seedsFlag == 0 {
 		t.Skip("runs with -seeds")

@@ -49,7 +49,8 @@ func (r *run) settle() {
 	})
 }
 
-// fewFailed is the number of failed members that a node pings within agreeLimit.
+// fewFailed is the number of failed members that a node pings within
+// agreeLimit.
 const fewFailed = 4
 
 // isSplit reports whether some processes have no way to find the others.
@@ -69,8 +70,8 @@ func (r *run) isSplit() bool {
 	return slices.ContainsFunc(living, func(p *process) bool { return !known.same(p.record, living[0].record) })
 }
 
-// hasLeft reports whether the process of m has called Leave. Members do not look
-// for it once they learn of that.
+// hasLeft reports whether the process of m has called Leave. Members do not
+// look for it once they learn of that.
 func (r *run) hasLeft(m swim.Member) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -151,7 +152,8 @@ func (r *run) lastMeta(p *process) string {
 // Node.Events may wait for 10 s.
 const closeTime = 11 * time.Second
 
-// shutDown closes all nodes, and records the goroutines and streams that remain.
+// shutDown closes all nodes, and records the goroutines and streams that
+// remain.
 func (r *run) shutDown(goroutinesBefore int) {
 	for _, p := range r.living() {
 		r.background.Go(func() { r.close(p) })

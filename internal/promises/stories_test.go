@@ -7,8 +7,8 @@ import (
 	"github.com/swim-go/swim/internal/repeatable"
 )
 
-// stories are plans that always run, each with all checkers. Add the shrunk plan
-// of a failure here.
+// stories are plans that always run, each with all checkers. Add the shrunk
+// plan of a failure here.
 var stories = map[string]string{
 	"one of 3 hosts remains":       "nodes=3; 15s vanish a=1-2",
 	"two of 10 hosts remain":       "nodes=10; 15s vanish a=2-9",

@@ -30,8 +30,9 @@ func pauseCluster(size int, params core.Params, oneWay bool) (s *Sim, failures *
 	return s, failures
 }
 
-// Unlike a MemoryNetwork, the simulator also loses the packets that open a stream.
-// Where packets use connections, probes open no streams, so there are fewer tries.
+// Unlike a MemoryNetwork, the simulator also loses the packets that open a
+// stream. Where packets use connections, probes open no streams, so there are
+// fewer tries.
 func TestPausesUnderLoss(t *testing.T) {
 	pauses := effort.Rounds(50, 500)
 	for name, params := range map[string]core.Params{"LAN": core.LAN(), "fast": core.Fast()} {

@@ -53,8 +53,9 @@ func (s *Sim) sendStream(from, to *Node, p *core.Packet) {
 	s.carry(st, from, to, opening, p)
 }
 
-// accepts reports whether the host of a process that has not ended accepts streams.
-// It does so for a stalled one too, unless the whole machine is paused.
+// accepts reports whether the host of a process that has not ended accepts
+// streams. It does so for a stalled one too, unless the whole machine is
+// paused.
 func (s *Sim) accepts(n *Node) bool { return n.stall == running || s.SocketBytes > 0 }
 
 // result is news about a stream for the node that opened it.

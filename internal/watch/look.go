@@ -265,8 +265,9 @@ func (m *Machine) suspect(l *look) {
 
 // hearsPackets reports whether the silence of a member means anything: packets
 // do not use the same way as streams, it has responded to one during its last
-// watch, and no probe has found them blocked since. In a large cluster probes of
-// a member are minutes apart, so a member that gets no packets ends its watches.
+// watch, and no probe has found them blocked since. In a large cluster probes
+// of a member are minutes apart, so a member that gets no packets ends its
+// watches.
 func (m *Machine) hearsPackets(name string) bool {
 	unanswered := slices.ContainsFunc(m.targets, func(t *target) bool { return t.name == name && t.trip == 0 })
 	return !m.cfg.OneWay && !m.cfg.Members.BlocksPackets(name) && !unanswered && m.roundTrip(name) > 0

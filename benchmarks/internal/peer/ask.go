@@ -56,8 +56,9 @@ func (c *Cluster) Broadcast(ctx context.Context, subject int, payload string) (A
 		func() error { return c.Nodes[subject].Broadcast(ctx, []byte(payload)) })
 }
 
-// Grow starts one more node, lets it join through one of Nodes, and waits for all
-// of those as Kill does. The new node runs until Close, but is not one of Nodes.
+// Grow starts one more node, lets it join through one of Nodes, and waits for
+// all of those as Kill does. The new node runs until Close, but is not one of
+// Nodes.
 func (c *Cluster) Grow(ctx context.Context, through int) (Answer, error) {
 	joined := name(len(c.Nodes) + len(c.newcomers))
 	n, err := c.library.Start(ctx, joined, c.network, func(Event) {})

@@ -138,7 +138,7 @@ func (m *Machine) privateAfter(ref wire.Ref, before *wire.Member, u *wire.Update
 		return r.private
 	case r.present() == 1 || !m.needsAnswer(before.State != 0, u):
 		return 0
-	case before.State == wire.Failed && before.Epoch == u.Epoch: // a new process has not failed
+	case before.State == 0, before.State == wire.Failed && before.Epoch == u.Epoch: // users do not list it yet
 		return wire.Failed
 	case u.State == wire.Alive:
 		return wire.Suspect
@@ -161,7 +161,7 @@ func (m *Machine) needsAnswer(known bool, u *wire.Update) bool {
 		return unanswered && m.in.answer
 	case m.health.Isolated(), !known && unanswered:
 		return true
-	case m.table.present == 0 && !vouched && m.cfg.Streams: // a join would have used a stream
+	case m.table.present == 0 && !vouched && m.antiEntropy.isJoining(): // its seeds may not hear it
 		return true
 	case m.table.inMinority():
 		return known || !m.in.answer

@@ -290,15 +290,13 @@ func TestCrowdedStreamsRaiseNoSuspicion(t *testing.T) {
 			b.ackStream()
 			b.ackStream()
 		}
-		for range 5 {
-			p := b.next(protocol.Ping)
-			for !p.Stream {
-				p = b.next(protocol.Ping)
+		b.tickByTick(b.now+4*time.Second, func() {
+			for _, p := range b.packets {
+				if p.Stream {
+					b.m.Unsent(b.now, p.Msg.Seq, core.Crowded)
+				}
 			}
-			b.m.Unsent(b.now, p.Msg.Seq, core.Crowded)
-			b.collect()
-		}
-		b.among("y", b.now+time.Second)
+		})
 		if raised := b.m.Stats().SuspicionsRaised; (raised > 0) == blocked {
 			t.Errorf("packets blocked: %v, and %d suspicions", blocked, raised)
 		}

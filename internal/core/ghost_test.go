@@ -49,7 +49,7 @@ func TestForgottenMemberHasToRespond(t *testing.T) {
 	}
 	young := claim("young", 0, wire.Alive, "")
 	young.Epoch = uint64(b.now - time.Minute)
-	b.gossip("x", young)
+	b.answer("x", young)
 	b.want("young", wire.Alive, 0)
 }
 

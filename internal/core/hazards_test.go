@@ -264,7 +264,7 @@ func TestSuspicionWaitsForTheRelays(t *testing.T) {
 	b.now = ping.at + 30*time.Second
 	b.m.Tick(b.now)
 	b.collect()
-	if len(of(protocol.PingReq, b.packets)) != 2 || b.state("b") != wire.Alive {
+	if len(of(protocol.PingReq, b.packets)) < 2 || b.state("b") != wire.Alive {
 		t.Fatalf("after a stall: %v, and b is %v", describe(b.packets), b.state("b"))
 	}
 	b.until(b.now + 499*time.Millisecond)

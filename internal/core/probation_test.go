@@ -257,7 +257,7 @@ func TestMoveDuringProbation(t *testing.T) {
 			switch {
 			case p.Msg.Kind == protocol.Ping:
 				b.ack(p.Packet)
-			case p.Msg.Kind == protocol.PingReq && p.Msg.Updates[0].Addr == "elsewhere":
+			case p.Msg.Kind == protocol.PingReq && p.Msg.Target == "self" && p.Msg.Updates[0].Addr == "elsewhere":
 				b.receive("b", wire.Message{Kind: protocol.Ping, Seq: 1, Target: "self"})
 			default:
 				b.nackCheck(p.Packet)

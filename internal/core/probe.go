@@ -236,7 +236,7 @@ func (m *Machine) failProbe(p *probe) {
 	if p.accepted && p.periodic { // its host answers, so this is no cut
 		m.noteCalm(p.began)
 	} else if !p.accepted && m.table.row(p.ref).present() == 1 {
-		m.wantRollCall()
+		m.scout(p.ref)
 	}
 	switch doubt := m.doubtAboutProbe(p); doubt {
 	case unsent:

@@ -13,12 +13,12 @@ import (
 // suspicions spread badly when most gossip is lost. Both sides would have the
 // Majority meanwhile.
 //
-// A quiet cluster has no roll calls. A node calls the roll when its probe of an
-// alive member fails, and after a pause. It pings all members, then again and
-// through relays. Those that stay silent are suspect to its users, and get a
-// probe. If that is more than the one suspect, the members that have answered
-// call the roll too. Every cut separates two neighbours on the ring, so it is
-// noticed on both sides.
+// A quiet cluster has no roll calls. A node calls the roll when a member stays
+// silent for a period after its probe has failed, and after a pause. It pings
+// all members, then again and through relays. Those that stay silent are
+// suspect to its users, and get a probe. If it misses a quarter of the cluster
+// then, the members that have answered call the roll too. Every cut separates
+// two neighbours on the ring, so it is noticed on both sides.
 //
 // In a larger cluster, a sample stands for all members. If most of it answers,
 // the others are taken to do so as well, and likewise if hardly any does.
@@ -57,7 +57,7 @@ const (
 	// would take the places of those for probes.
 	maxCallStreams = 16
 	// callTries is the number of pings to each, two in a period, and callRelays
-	// the number of relays for each but the first.
+	// the number of relays for each of the later half.
 	callTries  = 4
 	callRelays = 2
 	// calmPeriods is the time in which two probes have to be answered. One of
@@ -164,8 +164,12 @@ func (m *Machine) advanceRollCall() {
 			if k.tries++; k.scout && k.tries == callTries-1 {
 				m.wantRollCall()
 			}
-			m.sendCall(k, c.seq)
-			m.relayCall(k.ref)
+			if k.scout && k.tries < callTries-1 {
+				m.sendCall(k, c.seq)
+			}
+			if m.sendCall(k, c.seq); k.tries >= callTries-1 || k.scout {
+				m.relayCall(k.ref)
+			}
 			c.next = m.now + m.ProbeInterval/2
 		}
 		if m.callPrivate(); missed { // their probes come first, which may need the same streams
@@ -181,18 +185,20 @@ func (m *Machine) advanceRollCall() {
 	case c.wanted:
 		c.last = m.now
 		m.callRoll()
-	default:
-		m.callNeighbour()
+	default: // the probes of a slow node are too rare
+		m.scout(m.neighbour.find(&m.table))
 	}
 	c.wanted = false
 }
 
-// callNeighbour does what the probes of a slow node are too rare for.
-func (m *Machine) callNeighbour() {
+// scout calls one member, and the roll if that stays silent for a period. Where
+// packets are lost, most failed probes are no sign of a cut.
+func (m *Machine) scout(ref wire.Ref) {
 	c := &m.rollCall
-	if ref := m.neighbour.find(&m.table); ref != wire.Self && !c.has(ref) && len(c.calls) < maxCalls {
+	if ref != wire.Self && c.due != noDeadline && !c.has(ref) && len(c.calls) < maxCalls && !m.savesCalls() {
 		m.startCall(ref, false)
 		c.calls[len(c.calls)-1].scout = true
+		m.relayCall(ref)
 	}
 }
 
@@ -287,7 +293,7 @@ func (m *Machine) endCalls() (ended bool) {
 		ended = true
 		return true
 	})
-	if missed > 1 && !m.isLarge() {
+	if missed > 1 && m.table.missesQuarter() && !m.isLarge() {
 		m.passRollCall()
 	}
 	m.weighSample()

@@ -30,8 +30,8 @@ func TestLossIsNoOutage(t *testing.T) {
 		net.SetFaults(transport.Faults{Loss: 0.4, MinDelay: 100 * time.Microsecond, MaxDelay: time.Millisecond})
 		before := net.Stats().Sent
 		time.Sleep(minutes * time.Minute)
-		if rate := (net.Stats().Sent - before) / (size * minutes * 60); rate > 37 {
-			t.Errorf("each member sends %d packets per second, want at most 37", rate)
+		if rate := (net.Stats().Sent - before) / (size * minutes * 60); rate > 85 { // half are roll calls
+			t.Errorf("each member sends %d packets per second, want at most 85", rate)
 		}
 	})
 }

@@ -191,7 +191,7 @@ func (r *run) crash(p *process, hostVanishes bool) {
 	r.noteClosed(p)
 	if p.pausedBy > 0 {
 		r.locked(func() { p.pausedBy, p.pauses[len(p.pauses)-1].to = 0, r.now() })
-		p.cluster.Kill(0)
+		p.cluster.Resume(0) // without its socket, it tells no member anything
 	}
 	r.background.Go(func() { r.close(p) })
 }

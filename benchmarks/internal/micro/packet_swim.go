@@ -104,8 +104,12 @@ func (x *swimExchange) introduce(compressed bool, t traffic) error {
 			return err
 		}
 	}
-	if len(x.node.Members()) != 2+max(t.updates, t.queued) {
-		return errUntold
+	// The node checks the path of its long packets, and those pings count as
+	// answers.
+	for began := time.Now(); len(x.node.Members()) != 2+max(t.updates, t.queued); time.Sleep(time.Millisecond) {
+		if time.Since(began) > patience {
+			return errUntold
+		}
 	}
 	updates := make([]wire.Update, t.updates)
 	for i := range updates {

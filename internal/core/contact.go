@@ -20,9 +20,9 @@ import (
 // did so lately: a paused process responds to old pings, and finds old streams.
 func (m *Machine) isAnswer(from Path, msg *wire.Message) bool {
 	switch msg.Kind {
-	case protocol.Ack, protocol.Nack:
+	case protocol.Ack, protocol.Nack, protocol.Comparison:
 		return m.usedSince(m.recent.seqs[0], msg.Seq)
-	case protocol.SyncReply, protocol.Comparison, protocol.Receipt, protocol.Refusal:
+	case protocol.SyncReply, protocol.Receipt, protocol.Refusal:
 		return true
 	}
 	return from.Stream && m.now >= m.recent.streamsAt // a stream needs both directions

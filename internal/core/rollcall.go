@@ -161,7 +161,7 @@ func (m *Machine) advanceRollCall() {
 		missed := m.endCalls()
 		for i := range c.calls {
 			k := &c.calls[i]
-			if k.tries++; k.scout && k.tries == callTries-1 {
+			if k.tries++; k.scout && k.tries == callTries-1 && !m.isConnecting(k.ref) { // otherwise its host answers
 				m.wantRollCall()
 			}
 			if k.scout && k.tries < callTries-1 {

@@ -40,6 +40,7 @@ type history struct {
 
 // record has the life of one process, and all that its user saw.
 type record struct {
+	seeds   []string
 	id      int // its index in history.processes
 	place   int
 	name    string

@@ -24,6 +24,9 @@ func majorityEnds(h *history) string {
 	names := make(map[time.Duration][]int) // the number on the side of each process
 	for _, p := range h.processes {
 		for _, t := range p.majority {
+			if len(p.seeds) == 0 && t < p.life.from+majorityLimit { // it believes whoever finds it
+				continue
+			}
 			if names[t] == nil {
 				names[t] = h.namesInContact(t-majorityLimit, t)
 			}

@@ -21,7 +21,6 @@ type process struct {
 	node    *swim.Node
 	queries *query.Queries
 	socket  *socket
-	seeds   []string
 
 	pausedBy int           // the number of steps
 	callback time.Duration // the duration of each

@@ -26,6 +26,7 @@ var stories = map[string]string{
 	"a deaf member contacts its seeds": "nodes=3 places=3 discover; 25s one-way a=1-2 b=0 for=1m38s; 38s meta a=0 n=10; 39s vanish a=2",
 	"a newcomer beyond a one-way cut":  "nodes=2 places=4; 12s start-new a=2; 23s one-way a=0-1 b=2-3 for=23s; 38s start-new a=3",
 	"a pause hides a vanished host":    "nodes=2; 4s pause a=1 for=11s; 4s vanish a=0",
+	"an old comparison after a pause":  "nodes=3; 20s pause a=2 for=23s; 29s one-way a=1 b=0,2 for=26s",
 	"a message before its sender":      "nodes=5; 33.343s no-packets a=0-4 b=0-4 for=1s; 34s kill a=4; 34s start-moved a=4; 35s send a=4 b=3 n=4000",
 	"a mute process hears strangers":   "nodes=8; 4s one-way a=2 b=0-1,3-7 for=6s; 8s kill a=0-3,5-6; 8s start a=0-3,5-6",
 	"a restart during a pause":         "nodes=4; 679ms no-packets a=1 b=0,2-3 for=6s; 3s pause a=2 for=36s; 4.818s kill a=1; 24s start a=1",

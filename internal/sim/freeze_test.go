@@ -65,7 +65,7 @@ func freezes(t *testing.T, seed uint64, params core.Params) (r frozenRun) {
 	s.OnEvent = func(n *Node, e *core.Event) {
 		onEvent(n, e)
 		switch {
-		case e.Kind != core.Changed:
+		case e.Kind != core.Changed, e.Before.State == 0:
 		case stalls[e.After.Name]:
 			if e.After.State == wire.Failed {
 				r.failures++

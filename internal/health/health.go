@@ -62,7 +62,9 @@ const (
 )
 
 // New returns the health of a node that has heard no other one yet.
-func New(cfg Config, now time.Duration) Local { return Local{cfg: cfg, now: now} }
+func New(cfg Config, now time.Duration) Local {
+	return Local{cfg: cfg, now: now, answered: wait{since: now}}
+}
 
 // Advance sets the time, which must not decrease. due is the time at which the
 // node had its next work. If it runs much later, it was paused.

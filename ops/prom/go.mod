@@ -4,7 +4,7 @@ go 1.26.0
 
 require (
 	github.com/prometheus/client_golang v1.25.0
-	github.com/swim-go/swim v0.0.0-20261226065959-28a37842a8b0
+	github.com/swim-go/swim v0.0.0-20261226071809-60667485fd4d
 )
 
 require (

@@ -161,8 +161,6 @@ func (m *Machine) needsAnswer(known bool, u *wire.Update) bool {
 		return unanswered && m.in.answer
 	case m.health.Isolated(), !known && unanswered:
 		return true
-	case m.table.present == 0 && !vouched && m.antiEntropy.isJoining(): // its seeds may not hear it
-		return true
 	case m.table.inMinority():
 		return known || !m.in.answer
 	}

@@ -119,8 +119,6 @@ func (a *antiEntropy) abandon(seq uint32) {
 	a.joins.pending = slices.DeleteFunc(a.joins.pending, func(j join) bool { return j.id == seq })
 }
 
-func (a *antiEntropy) isJoining() bool { return len(a.joins.pending) > 0 }
-
 func (a *antiEntropy) sendSync(j *join) {
 	if !j.packets {
 		j.retryAt = a.now + 2*a.ProbeTimeout

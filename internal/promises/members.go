@@ -24,7 +24,7 @@ func majorityEnds(h *history) string {
 	names := make(map[time.Duration][]int) // the number on the side of each process
 	for _, p := range h.processes {
 		for _, t := range p.majority {
-			if len(p.seeds) == 0 && t < p.life.from+majorityLimit { // it believes whoever finds it
+			if t < p.life.from+majorityLimit && h.foundFirst(p) {
 				continue
 			}
 			if names[t] == nil {
@@ -36,6 +36,13 @@ func majorityEnds(h *history) string {
 		}
 	}
 	return ""
+}
+
+// foundFirst reports whether a process may have been found by members before a
+// seed has answered it. They knew an earlier process at its place, and it believes
+// what they gossip.
+func (h *history) foundFirst(p *record) bool {
+	return slices.ContainsFunc(h.processes[:p.id], func(q *record) bool { return q.place == p.place })
 }
 
 // resumed returns the number of other processes whose pause has ended in the

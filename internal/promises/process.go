@@ -14,7 +14,8 @@ import (
 	"github.com/swim-go/swim/swimtest"
 )
 
-// process is one life of a member. Its record is guarded by run.mu.
+// process is one life of a member. Its record is guarded by run.mu. Only steps
+// change life and pausedBy, so they read those without it.
 type process struct {
 	*record
 	cluster *swimtest.Cluster // of this node alone, to pause it
@@ -39,7 +40,7 @@ type place struct {
 // start starts a process at a place, unless one takes part there.
 func (r *run) start(at int, how kind) *process {
 	pl := &r.places[at]
-	if old := pl.process; old != nil {
+	if old := r.processAt(at); old != nil {
 		if old.survived() {
 			return nil
 		}
@@ -88,6 +89,13 @@ func (r *run) start(at int, how kind) *process {
 		}
 	})
 	return p
+}
+
+// processAt returns the process of a place, or nil.
+func (r *run) processAt(place int) *process {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.places[place].process
 }
 
 // maxSeeds is the number of seeds of a process without Config.Discover.
@@ -187,6 +195,7 @@ func (r *run) crash(p *process, hostVanishes bool) {
 		r.net.change(func() { p.socket.host.down = true })
 	}
 	p.socket.crash()
+	r.locked(func() { p.life.to = min(p.life.to, r.now()) })
 	r.noteClosed(p)
 	if p.pausedBy > 0 {
 		r.locked(func() { p.pausedBy, p.pauses[len(p.pauses)-1].to = 0, r.now() })
@@ -212,7 +221,7 @@ func (r *run) close(p *process) {
 
 func (r *run) noteClosed(p *process) {
 	r.locked(func() {
-		p.closed, p.life.to = true, min(p.life.to, r.now())
+		p.closed = true
 		if pl := &r.places[p.place]; pl.process == p {
 			pl.process = nil
 		}

@@ -161,8 +161,8 @@ func (r *run) scheduleStep(s *step) {
 func (r *run) scheduleAtProcess(at time.Duration, place int, s *step) {
 	undo := func() {}
 	r.schedule(at, func() {
-		var p *process
-		if r.locked(func() { p = r.places[place].process }); p == nil || !p.survived() {
+		p := r.processAt(place)
+		if p == nil || !p.survived() {
 			return
 		}
 		switch {

@@ -88,7 +88,7 @@ func (n *Node) unanswered(request *wire.Message) error {
 	switch {
 	case request.Sender.Name == n.directory.Self():
 		return errNamesake
-	case request.Kind == protocol.User && n.busy():
+	case request.Kind == protocol.User && n.busy(request.Sender.Name):
 		return errSlowDelegate
 	case request.Kind == protocol.Watch:
 		return errWatch

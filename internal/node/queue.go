@@ -8,9 +8,8 @@ import (
 )
 
 const (
-	// maxHeard is the maximum number of broadcasts that wait for a
-	// Delegate, and maxHeardBytes that of their bytes. Later ones are
-	// dropped.
+	// maxHeard is the limit of the broadcasts that wait for a Delegate, and
+	// maxHeardBytes that of their bytes; see shares.
 	maxHeard      = 4096
 	maxHeardBytes = 16 << 20
 )
@@ -33,12 +32,12 @@ type origin struct {
 
 func (h *heard) origin() origin { return origin{h.from.Name, h.from.Epoch} }
 
-// heardQueue has the broadcasts that wait for a Delegate. It takes no memory
-// while there are none.
+// heardQueue has the broadcasts that wait for a Delegate. It takes little
+// memory while there are none.
 type heardQueue struct {
-	mu      sync.Mutex
-	waiting []*heard
-	bytes   int
+	mu           sync.Mutex
+	waiting      []*heard
+	count, bytes shares // of the broadcasts in waiting
 	// gaps has, by origin, the last entry in waiting if that is a gap. So
 	// the number of gaps is bounded by the numbers of broadcasts and
 	// origins.
@@ -46,19 +45,22 @@ type heardQueue struct {
 	wake chan struct{} // has a token after an entry was added
 }
 
-func newHeardQueue() *heardQueue { return &heardQueue{wake: make(chan struct{}, 1)} }
+func newHeardQueue() *heardQueue {
+	return &heardQueue{count: shares{limit: maxHeard}, bytes: shares{limit: maxHeardBytes}, wake: make(chan struct{}, 1)}
+}
 
 // add queues a broadcast. It returns false and notes a gap if too many wait.
 func (q *heardQueue) add(h *heard) bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	if len(q.waiting) >= maxHeard || q.bytes > 0 && q.bytes+len(h.payload) > maxHeardBytes {
+	if !q.count.fits(h.from.Name, 1) || !q.bytes.fits(h.from.Name, len(h.payload)) {
 		q.miss(&heard{from: h.from, missed: 1, came: h.came})
 		return false
 	}
 	delete(q.gaps, h.origin())
 	q.waiting = append(q.waiting, h)
-	q.bytes += len(h.payload)
+	q.count.add(h.from.Name, 1)
+	q.bytes.add(h.from.Name, len(h.payload))
 	q.signal()
 	return true
 }
@@ -99,7 +101,10 @@ func (q *heardQueue) take() *heard {
 	}
 	h := q.waiting[0]
 	q.waiting[0] = nil
-	q.bytes -= len(h.payload)
+	if h.missed == 0 {
+		q.count.remove(h.from.Name, 1)
+		q.bytes.remove(h.from.Name, len(h.payload))
+	}
 	if q.gaps[h.origin()] == h {
 		delete(q.gaps, h.origin())
 	}

@@ -1,6 +1,7 @@
 package node
 
 import (
+	"math"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -12,6 +13,10 @@ const (
 	// maxHeardBytes that of their bytes; see shares.
 	maxHeard      = 4096
 	maxHeardBytes = 16 << 20
+	// maxGaps is the maximum number of processes whose last entry in the
+	// queue is a gap. The gaps of further ones are added to the newest gap:
+	// the Delegate has to learn of the loss, even under another name.
+	maxGaps = 1 << 16
 )
 
 // heard is a broadcast on its way to the Delegate, or a number of broadcasts
@@ -38,11 +43,11 @@ type heardQueue struct {
 	mu           sync.Mutex
 	waiting      []*heard
 	count, bytes shares // of the broadcasts in waiting
-	// gaps has, by origin, the last entry in waiting if that is a gap. So
-	// the number of gaps is bounded by the numbers of broadcasts and
-	// origins.
-	gaps map[origin]*heard
-	wake chan struct{} // has a token after an entry was added
+	// gaps has, by origin, the last entry in waiting if that is a gap. Each
+	// other gap has a broadcast behind it.
+	gaps      map[origin]*heard
+	newestGap *heard
+	wake      chan struct{} // has a token after an entry was added
 }
 
 func newHeardQueue() *heardQueue {
@@ -73,14 +78,18 @@ func (q *heardQueue) addGap(gap *heard) {
 }
 
 func (q *heardQueue) miss(gap *heard) {
-	if last := q.gaps[gap.origin()]; last != nil {
-		last.missed += gap.missed
+	last := q.gaps[gap.origin()]
+	if last == nil && len(q.gaps) >= maxGaps {
+		last = q.newestGap
+	}
+	if last != nil {
+		last.missed += min(gap.missed, math.MaxInt-last.missed)
 		return
 	}
 	if q.gaps == nil {
 		q.gaps = make(map[origin]*heard)
 	}
-	q.gaps[gap.origin()] = gap
+	q.gaps[gap.origin()], q.newestGap = gap, gap
 	q.waiting = append(q.waiting, gap)
 	q.signal()
 }
@@ -109,7 +118,7 @@ func (q *heardQueue) take() *heard {
 		delete(q.gaps, h.origin())
 	}
 	if q.waiting = q.waiting[1:]; len(q.waiting) == 0 {
-		q.waiting, q.gaps = nil, nil
+		q.waiting, q.gaps, q.newestGap = nil, nil, nil
 	}
 	return h
 }

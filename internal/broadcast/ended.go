@@ -19,6 +19,11 @@ import (
 // marks become equal again, and the knowledge survives the members that had it
 // first.
 
+// EndedOrigins is the number of origins that a node allows beyond its maximum
+// number of members. A member that restarts has several: without room for the
+// new one, its broadcasts would be neither delivered nor told as missing.
+const EndedOrigins = 1024
+
 // clock returns the time with the pauses of this process, as others count it.
 func (m *Machine) clock() time.Duration { return m.now + m.paused }
 

@@ -17,10 +17,11 @@ import (
 // gapCluster counts the broadcasts that each node delivers or tells as missed.
 type gapCluster struct {
 	*swimtest.Cluster
-	t      *testing.T
-	forget time.Duration
-	mu     sync.Mutex
-	told   map[gapKey]int
+	t       *testing.T
+	forget  time.Duration
+	members int // Limits.Members
+	mu      sync.Mutex
+	told    map[gapKey]int
 }
 
 // gapKey is a receiver and the name of a sender.
@@ -43,6 +44,7 @@ func (c *gapCluster) configure(i int, cfg *swim.Config) {
 		c.told[gapKey{i, from.Name}] += n
 	}
 	cfg.Logger, cfg.Timing.ForgetAfter = slog.New(slog.DiscardHandler), c.forget
+	cfg.Limits.Members = c.members
 	cfg.Delegate = swim.DelegateFuncs{Broadcast: func(from swim.Member, _ string, _ []byte) { count(from, 1) }, Missed: count}
 }
 
@@ -205,4 +207,20 @@ func TestGapsInRandomSchedules(t *testing.T) {
 			})
 		})
 	}
+}
+
+// The member list has room for no other name, and one process follows another
+// while the broadcasts of the earlier ones are still kept.
+func TestRestartsInFullCluster(t *testing.T) {
+	repeatable.Test(t, func(t *testing.T) {
+		c := &gapCluster{t: t, members: 4, told: map[gapKey]int{}}
+		c.Cluster = swimtest.NewCluster(t, c.members, c.configure)
+		last, name := 3, ""
+		for range 8 {
+			name = c.say(last)
+			last = c.restart(last)
+		}
+		time.Sleep(time.Minute)
+		c.want(0, name, 16)
+	})
 }

@@ -84,13 +84,18 @@ func TestCongestionHoldsManySuspects(t *testing.T) {
 // waits while some of them still refute. Otherwise it does not wait.
 func TestOverloadHoldsCrowdOfSuspects(t *testing.T) {
 	for _, test := range []struct {
-		paused      bool
-		members     int
-		least, most time.Duration
-	}{{false, 40, 0, 5 * time.Second}, {true, 40, 17 * time.Second, 25 * time.Second}, {false, 200, 17 * time.Second, 25 * time.Second}} {
+		paused        bool
+		members, late int // one refutes in each of the first seconds
+		least, most   time.Duration
+	}{
+		{false, 40, 8, 0, 5 * time.Second},
+		{true, 40, 8, 17 * time.Second, 25 * time.Second},
+		{false, 200, 8, 17 * time.Second, 25 * time.Second},
+		{false, 200, 90, time.Minute, 70 * time.Second},
+	} {
 		b := newBench(t)
 		b.meet(append(numbered(test.members), "a", "b")...)
-		for _, name := range numbered(30) {
+		for _, name := range numbered(22 + test.late) {
 			b.gossip("a", claim(name, 0, wire.Suspect, "a"), claim(name, 0, wire.Suspect, "b"))
 		}
 		for i := 1; b.state("m0") != wire.Failed && b.now <= test.most; i++ {
@@ -98,7 +103,7 @@ func TestOverloadHoldsCrowdOfSuspects(t *testing.T) {
 				b.m.Resumed(b.now, 150*time.Millisecond)
 			}
 			b.keepWell(time.Second)
-			if b.gossip("a"); i <= 8 {
+			if b.gossip("a"); i <= test.late {
 				b.gossip("a", claim(fmt.Sprint("m", i), 1, wire.Alive, ""))
 			}
 		}

@@ -20,8 +20,9 @@ import (
 // then, the members that have answered call the roll too. Every cut separates
 // two neighbours on the ring, so it is noticed on both sides.
 //
-// In a larger cluster, a sample stands for all members. If most of it answers,
-// the others are taken to do so as well, and likewise if hardly any does.
+// In a larger cluster, a sample stands for all members. If three quarters of it
+// answer, the others are taken to do so as well, and likewise if three quarters
+// do not.
 type rollCall struct {
 	calls   []call
 	next    time.Duration // the time for the next tries
@@ -37,6 +38,7 @@ type rollCall struct {
 	lost, lostSince time.Duration
 	// more reports that members with a private state may wait for a call.
 	more   bool
+	pingAt time.Duration // see pingPrivate
 	sample sample
 }
 
@@ -112,6 +114,7 @@ func (m *Machine) resumeRollCall() {
 func (m *Machine) askSoon(ref wire.Ref) {
 	if c := &m.rollCall; c.due != noDeadline {
 		if i := c.find(ref); i >= 0 { // it has just changed, so it may answer now
+			c.calls[i].tries = min(c.calls[i].tries, callTries-1)
 			m.sendCall(&c.calls[i], c.seq)
 		} else if len(c.calls) < maxCalls && !m.savesCalls() {
 			m.startCall(ref, false)
@@ -126,7 +129,8 @@ func (m *Machine) askSoon(ref wire.Ref) {
 // precede health.NotePause: only a congestion before the pause is an overload.
 func (m *Machine) callAfterPause(pause time.Duration) {
 	c := &m.rollCall
-	if m.savesCalls() {
+	stale := pause > StalePeriods*m.ProbeInterval
+	if m.savesCalls() && !stale {
 		return
 	}
 	if m.now-c.lostSince > calmPeriods*m.ProbeInterval {
@@ -140,7 +144,6 @@ func (m *Machine) callAfterPause(pause time.Duration) {
 	for _, k := range c.calls {
 		m.doubt(k.ref)
 	}
-	stale := pause > StalePeriods*m.ProbeInterval
 	if stale {
 		m.doubtAll()
 	}
@@ -278,6 +281,7 @@ func (m *Machine) endCalls() (ended bool) {
 			c.sample.missed++
 		}
 		if !m.table.peer(k.ref) || m.savesCalls() {
+			c.more = c.more || m.table.row(k.ref).private != 0
 			return true
 		}
 		alive := m.table.row(k.ref).state == wire.Alive

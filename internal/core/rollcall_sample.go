@@ -44,6 +44,7 @@ func (m *Machine) callPrivate() {
 	}
 	if m.savesCalls() {
 		c.next = min(c.next, m.now+m.ProbeInterval)
+		m.pingPrivate()
 		return
 	}
 	c.more = false
@@ -64,7 +65,7 @@ func (m *Machine) callPrivate() {
 func (m *Machine) weighSample() {
 	c := &m.rollCall
 	switch s := c.sample; {
-	case 2*s.answered > s.size:
+	case 4*s.answered > 3*s.size:
 		minority := m.table.inMinority()
 		for ref := range m.table.refs() {
 			if r := m.table.row(ref); minority && r.private == wire.Suspect && r.state == wire.Alive && !c.has(ref) {
@@ -101,3 +102,22 @@ func (m *Machine) isLarge() bool { return m.table.peers() > maxCalls }
 // savesCalls reports whether calls are left out, because they would add to the
 // overload of a large cluster.
 func (m *Machine) savesCalls() bool { return m.isLarge() && m.health.Overloaded() }
+
+// overloadPings is the number of pings of pingPrivate in a period.
+const overloadPings = 8
+
+// pingPrivate stands in for calls in an overload, which may never end. Any
+// answer ends a private state.
+func (m *Machine) pingPrivate() {
+	c, rows := &m.rollCall, len(m.table.rows)
+	if m.now < c.pingAt {
+		return
+	}
+	c.pingAt = m.now + m.ProbeInterval
+	for i, first, sent := 0, m.rng.IntN(rows), 0; i < rows && sent < overloadPings; i++ {
+		if ref := wire.Ref((first + i) % rows); m.table.row(ref).private != 0 {
+			sent++
+			m.newPing(ref, m.nextSeq(), m.blocksPackets(ref))
+		}
+	}
+}

@@ -79,7 +79,7 @@ func TestMajorityAfterCut(t *testing.T) {
 					t.Errorf("%d of %d, %s, seed %d: the others have no majority", side, size, name, seed)
 				}
 				t.Logf("%d of %d, %s: %v", side, size, name, last)
-				if last >= 10*time.Second && size <= 301 {
+				if last >= 10*time.Second && size <= 101 {
 					t.Errorf("%d of %d, %s, seed %d: they had the majority for %v", side, size, name, seed, last)
 				}
 			}

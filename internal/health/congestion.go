@@ -85,10 +85,10 @@ func (h *Local) Congested() bool { return h.now < h.congestion.until }
 // overloadPeriods is the time for which an overload may outlast its signs here.
 const overloadPeriods = 10
 
-// Overloaded reports whether there is a congestion, or was one lately. Other
-// nodes may still have theirs.
+// Overloaded reports whether there is a congestion, or was one lately that
+// delayed responses. Other nodes may still have theirs.
 func (h *Local) Overloaded() bool {
-	return h.congestion.until > 0 && h.now < h.congestion.until+overloadPeriods*h.cfg.Period
+	return h.Congested() || h.congestion.delay > 0 && h.now < h.congestion.until+overloadPeriods*h.cfg.Period
 }
 
 // Congestion returns the end of the last congestion, and the time by which

@@ -39,11 +39,13 @@ type comparison struct {
 	// periodic reports that the comparison began over a stream, to see
 	// whether the member responds there.
 	periodic bool
-	seq      uint32 // of the pending request, 0 if there is none
-	salt     uint32 // the Seq of the Compare
-	buckets  int
-	rounds   int
-	more     bool // the request had no space for all differences
+	// rechecked reports that it began again after a response in a packet.
+	rechecked bool
+	seq       uint32 // of the pending request, 0 if there is none
+	salt      uint32 // the Seq of the Compare
+	buckets   int
+	rounds    int
+	more      bool // the request had no space for all differences
 	// restarted reports that this node may be unknown to the other one, and
 	// unproven that its address may be forged; see welcomeBack.
 	restarted, unproven bool
@@ -170,6 +172,9 @@ func (a *antiEntropy) receiveComparison(from Path, msg *wire.Message) {
 		a.stats.MessagesMisdirected++
 		return
 	}
+	if a.rechecksStreams(from) {
+		return
+	}
 	a.noteStreams(&msg.Sender, from)
 	c.seq, c.unproven = 0, false
 	switch {
@@ -182,6 +187,20 @@ func (a *antiEntropy) receiveComparison(from Path, msg *wire.Message) {
 	default:
 		a.requestRows(msg.Payload)
 	}
+}
+
+// rechecksStreams begins a periodic comparison again if only its packet was
+// answered, and reports that. The streams may have been lost in a cut that
+// ended before the packet.
+func (a *antiEntropy) rechecksStreams(from Path) bool {
+	c := &a.comparison
+	ref, ok := a.table.find(c.name)
+	if !ok || from.Stream || !c.periodic || c.rechecked || c.lost == 0 || a.table.row(ref).flags.has(streamsBlocked) {
+		return false
+	}
+	c.rechecked, c.lost, c.route = true, 1, overStreams
+	a.requestBuckets()
+	return true
 }
 
 // noteStreams records whether the sender of a Comparison responds over streams. If

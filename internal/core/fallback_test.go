@@ -114,6 +114,12 @@ func TestBlockedStreamsAreFound(t *testing.T) {
 			t.Fatalf("%d: %+v, and known as blocked: %v", i, q, b.m.StreamsBlocked("x"))
 		}
 		b.receive("x", wire.Message{Kind: protocol.Comparison, Seq: q.Msg.Seq, Payload: []byte{0}})
+		if i == 0 { // a cut may have ended before the packet
+			if !b.only(protocol.Compare).Stream || b.m.StreamsBlocked("x") {
+				t.Fatal("no further stream is tried")
+			}
+			b.receive("x", wire.Message{Kind: protocol.Comparison, Seq: b.next(protocol.Compare).Msg.Seq, Payload: []byte{0}})
+		}
 		for _, e := range b.events {
 			if e.Kind == core.StreamsBlocked && e.After.Name == "x" {
 				told++
@@ -140,6 +146,7 @@ func TestBlockedStreamsEndWithTheProcess(t *testing.T) {
 		q = b.next(protocol.Compare)
 	}
 	b.receive("x", wire.Message{Kind: protocol.Comparison, Seq: q.Msg.Seq, Payload: []byte{0}})
+	b.receive("x", wire.Message{Kind: protocol.Comparison, Seq: b.next(protocol.Compare).Msg.Seq, Payload: []byte{0}})
 	changed := claim("x", 1, wire.Alive, "")
 	changed.Meta = "v2"
 	b.gossip("x", changed)

@@ -197,7 +197,7 @@ func (ms *messages) acknowledge(from Path, msg *wire.Message, sender wire.Ref) b
 	id := receivedID{ms.table.name(sender), msg.Sender.Epoch, msg.Seq}
 	_, again := ms.reliable.seen[id]
 	if !again {
-		if ms.cfg.Busy != nil && ms.cfg.Busy() {
+		if ms.cfg.Busy != nil && ms.cfg.Busy(msg.Sender.Name) {
 			ms.stats.MessagesRefused++
 			return false
 		}

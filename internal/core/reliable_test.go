@@ -67,7 +67,7 @@ func TestLettersAreAcknowledgedAndDeliveredOnce(t *testing.T) {
 // A node without space sends no receipt.
 func TestLettersToABusyOwner(t *testing.T) {
 	busy := true
-	b := newBench(t, func(c *core.Config) { c.Busy = func() bool { return busy } })
+	b := newBench(t, func(c *core.Config) { c.Busy = func(string) bool { return busy } })
 	b.meet("b")
 	b.receive("b", letter(7))
 	if b.count(core.Delivered) != 0 || len(of(protocol.Receipt, b.packets)) != 0 {

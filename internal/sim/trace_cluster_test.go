@@ -188,7 +188,7 @@ func (t *tracer) configure(h *tracedHost, c *core.Config) {
 	}
 	c.Token, c.Neighbours, c.NoMessages = h.token, !t.oneIn(8), t.oneIn(8)
 	c.Pings, c.Probes, c.MaxStateBytes = t.oneIn(2), t.oneIn(2), oneOf(t, 0, 64)
-	c.Busy = func() bool { return s.now < h.busy }
+	c.Busy = func(string) bool { return s.now < h.busy }
 	c.Connecting = func(addr string) bool {
 		n := s.byAddr[addr]
 		return n != nil && s.now < t.host(n.Name).connecting

@@ -40,6 +40,9 @@ func (m *Machine) applyClaim(u *wire.Update, fromList, spread bool) {
 		} else {
 			m.stats.ClaimsStale++
 		}
+		if before.Epoch == claim.Epoch {
+			m.noteVouched(ref, &claim)
+		}
 		return
 	}
 	switch {
@@ -127,15 +130,13 @@ func (m *Machine) setState(ref wire.Ref, u *wire.Update, reason protocol.Reason,
 	}
 	seen, private := before, m.privateAfter(ref, &before, u)
 	seen.State = cmp.Or(m.table.row(ref).private, before.State)
-	m.table.setPrivate(ref, 0)
 	if protocol.Live(u.State) {
-		m.table.set(ref, u, m.now)
+		m.table.set(ref, u, private, m.now)
 	} else {
-		m.table.set(ref, u, m.goneSince(u))
+		m.table.set(ref, u, private, m.goneSince(u))
 		m.scheduleSweep()
 		m.scheduleReconnect()
 	}
-	m.table.setPrivate(ref, private)
 	after := m.table.member(ref)
 	m.stats.ClaimsApplied++
 

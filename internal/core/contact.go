@@ -1,6 +1,7 @@
 package core
 
 import (
+	"slices"
 	"time"
 
 	"github.com/swim-go/swim/internal/protocol"
@@ -56,9 +57,11 @@ func (m *Machine) noteMessage(from Path, msg *wire.Message) {
 	sender := m.in.from
 	m.health.NoteMessage(sender, from.Stream)
 	m.table.setRefuses(sender, false)
-	if m.in.answer = m.isAnswer(from, msg); m.in.answer {
+	m.in.direct = msg.Kind == protocol.Sync || msg.Kind == protocol.User
+	if m.in.answer = m.isAnswer(from, msg); m.in.answer && m.takesPart(msg) {
 		m.endIsolation()
 	}
+	m.hadContact = m.hadContact || m.in.answer || m.in.direct
 	switch r := m.table.row(sender); {
 	case r.private == 0 || m.solitude.alone:
 	case m.in.answer && (r.private == wire.Failed || !m.rollCall.has(sender)): // otherwise it may be older than the call
@@ -66,6 +69,17 @@ func (m *Machine) noteMessage(from Path, msg *wire.Message) {
 	case r.private == wire.Failed && msg.Kind == protocol.User: // users get no messages from a failed member
 		m.show(sender, wire.Suspect, protocol.ProbeFailed)
 	}
+}
+
+// takesPart reports whether the sender of a message is a member or joins. The
+// process that has taken over the address of a member answers too, and is no
+// contact.
+func (m *Machine) takesPart(msg *wire.Message) bool {
+	if !m.in.newcomer {
+		return true
+	}
+	_, known := m.table.find(msg.Sender.Name)
+	return known || slices.ContainsFunc(msg.Updates, func(u wire.Update) bool { return u.Name == msg.Sender.Name })
 }
 
 // isolate reports that no member answers this node. It cannot know whether the
@@ -161,8 +175,20 @@ func (m *Machine) needsAnswer(known bool, u *wire.Update) bool {
 		return unanswered && m.in.answer
 	case m.health.Isolated(), !known && unanswered:
 		return true
+	case !known && !vouched && !m.in.direct && m.antiEntropy.isJoining():
+		// It cannot miss any member yet, and those that knew an earlier process at
+		// its address send to it, whether they hear it or not.
+		return true
 	case m.table.inMinority():
 		return known || !m.in.answer
 	}
 	return m.table.missesQuarter() && (unanswered || !vouched)
+}
+
+// noteVouched lists a member that users have never seen, if another report of
+// it needs no answer. So it is there when a join returns.
+func (m *Machine) noteVouched(ref wire.Ref, u *wire.Update) {
+	if m.table.row(ref).flags.has(unseen) && u.State == wire.Alive && m.in.answer && !m.needsAnswer(false, u) {
+		m.show(ref, 0, protocol.Announced)
+	}
 }

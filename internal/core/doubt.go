@@ -404,12 +404,12 @@ const checkShare, checkTrips = 25, 4
 
 // checkTime returns the time for which any other verdict waits for the answer
 // to a ping: it may come from the other side of a cut. One without a suspicion
-// before it most likely does, and waits for a whole probe. One with the cause
-// Ended does not wait, also if a suspicion led to it and no proof.
+// before it most likely does, and waits for a whole probe. Only the proof of a
+// watch does not wait: it has the cause Ended, and no age.
 func (m *Machine) checkTime(ref wire.Ref, u *wire.Update) (wait time.Duration, probe bool) {
 	r, s := m.table.row(ref), m.suspicions.of(ref)
 	switch {
-	case u.State != wire.Failed || !protocol.Live(r.state) || u.Epoch != r.identity.Epoch || u.Cause == wire.Ended || !m.mayJudge():
+	case u.State != wire.Failed || !protocol.Live(r.state) || u.Epoch != r.identity.Epoch || u.Cause == wire.Ended && u.Age == 0 || !m.mayJudge():
 		return 0, false
 	case u.Cause != 0 && (s == nil || m.now-s.began < m.ProbeTimeout):
 		return m.directTimeout(ref) + m.relayTimeout(), true

@@ -119,6 +119,11 @@ func (a *antiEntropy) abandon(seq uint32) {
 	a.joins.pending = slices.DeleteFunc(a.joins.pending, func(j join) bool { return j.id == seq })
 }
 
+// isJoining reports whether a seed has yet to send its list.
+func (a *antiEntropy) isJoining() bool {
+	return slices.ContainsFunc(a.joins.pending, func(j join) bool { return !j.periodic })
+}
+
 func (a *antiEntropy) sendSync(j *join) {
 	if !j.packets {
 		j.retryAt = a.now + 2*a.ProbeTimeout

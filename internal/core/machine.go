@@ -38,6 +38,7 @@ type Machine struct {
 	hearsay    hearsay
 	untold     untold
 	recent     recent
+	hadContact bool
 	rollCall   rollCall
 	rush       rush
 	solitude   solitude

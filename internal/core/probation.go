@@ -208,6 +208,9 @@ func (r *refutation) endWait() {
 	if p.identity != nil {
 		r.table.setSelf(r.table.keepIdentity(r.identity()), r.table.self().incarnation)
 	}
+	if p.waiting { // the members learn only now that the verdict is over
+		r.verdict.at = r.now
+	}
 	p.waiting, p.returnAt, p.identity = false, 0, nil
 }
 

@@ -134,6 +134,10 @@ func (m *Machine) Confirmed() (confirmed, members int) { return m.departure.conf
 // Members that solitude declared failed count as live.
 func (m *Machine) Isolated() bool { return m.health.Isolated() }
 
+// HadContact reports whether another node has ever shown that it hears this
+// process. Until then, the list may come from members that knew an earlier one.
+func (m *Machine) HadContact() bool { return m.hadContact }
+
 // Silence returns the time without answers from other nodes until now, and
 // reports whether it is too long. The event Isolated follows with the next probe.
 func (m *Machine) Silence(now time.Duration) (since time.Duration, isolated bool) {

@@ -108,18 +108,28 @@ func (r *refutation) applyClaim(u *wire.Update) {
 type verdict struct {
 	epoch       uint64
 	incarnation uint32
+	at          time.Duration
 }
+
+// toldPeriods is the time in which a refutation reaches all members that it can.
+const toldPeriods = 30
 
 // noteVerdict reports that others declared this node failed, once for each
 // incarnation. The verdict is news also if it comes after a refutation: often
-// the node hears of the suspicion first, and refutes that.
+// the node hears of the suspicion first, and refutes that. And it is news again
+// if a member has believed it until long after that, and says so; see untold.
 func (r *refutation) noteVerdict(u *wire.Update) {
-	last := &r.verdict
-	if u.State != wire.Failed || r.table.self().state == wire.Left || u.Epoch != r.table.epoch() ||
-		u.Epoch == last.epoch && u.Incarnation <= last.incarnation {
+	last, self := &r.verdict, r.table.self()
+	if u.State != wire.Failed || self.state == wire.Left || u.Epoch != r.table.epoch() {
 		return
 	}
-	*last = verdict{u.Epoch, u.Incarnation}
+	if u.Epoch != last.epoch || u.Incarnation > last.incarnation {
+		*last = verdict{u.Epoch, u.Incarnation, r.now}
+	} else if u.From == r.in.sender && u.Incarnation < self.incarnation && r.now-last.at >= toldPeriods*r.ProbeInterval {
+		last.at = r.now
+	} else {
+		return
+	}
 	r.out.event(Event{Kind: DeclaredFailed, By: r.table.keepName(u.From)})
 }
 

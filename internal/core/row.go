@@ -33,6 +33,8 @@ const (
 	returned
 	// declared: this node itself has declared it failed.
 	declared
+	// unseen: it has not answered yet, and users have never seen it.
+	unseen
 )
 
 // causeShift is the place of the wire.Cause of a failed member in its flags.

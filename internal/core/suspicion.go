@@ -248,6 +248,10 @@ func (m *Machine) lastCall(s *suspicion) {
 		return
 	}
 	for _, ref := range m.pickRelays(1, s.ref) {
+		// This node may reach only few members, and not the witness.
+		if heard := m.health.LastSender(); s.unproven > 0 && s.unproven%2 == 0 && heard != s.ref && m.table.peer(heard) {
+			ref = heard
+		}
 		if m.blocksPackets(ref) {
 			m.out.addUpdate(m.pingStream(ref, m.nextSeq()), m.claim(s.ref))
 			continue
@@ -274,6 +278,9 @@ func (m *Machine) markFailed(s *suspicion) {
 		u.State, u.From, u.Cause = wire.Left, "", 0
 		m.setState(s.ref, &u, protocol.Announced, true)
 		return
+	}
+	if u.Cause == wire.Ended { // when the suspicion began; see checkTime
+		u.Age = age(m.now - s.began)
 	}
 	m.setState(s.ref, &u, failureReason(u.Cause), true)
 }

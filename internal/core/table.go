@@ -194,8 +194,10 @@ func (t *table) reserve(n int) {
 
 // set makes the row of another member equal to an update, which may refer to a
 // packet. at is the time of the change. Only Machine.setState calls it.
-func (t *table) set(ref wire.Ref, u *wire.Update, at time.Duration) {
+func (t *table) set(ref wire.Ref, u *wire.Update, private wire.State, at time.Duration) {
 	r := &t.rows[ref]
+	isUnseen := private == wire.Failed && (r.state == 0 || r.flags.has(unseen))
+	t.setPrivate(ref, 0)
 	sameProcess := r.identity.Epoch == u.Epoch
 	t.sum -= r.digest()
 	if identity := identityOf(u); *r.identity != identity {
@@ -226,6 +228,8 @@ func (t *table) set(ref wire.Ref, u *wire.Update, at time.Duration) {
 	r.incarnation, r.state = u.Incarnation, u.State
 	t.present, t.peak = t.present+r.present(), max(t.peak, t.peers())
 	t.sum += r.digest()
+	t.setPrivate(ref, private)
+	r.flags.set(unseen, isUnseen)
 	t.noteChange(ref, at)
 	t.version++
 }
@@ -255,6 +259,8 @@ func (t *table) setPrivate(ref wire.Ref, s wire.State) {
 	if t.rows[ref].private = s; s == wire.Failed {
 		t.privatelyFailed++
 		t.unsettledSum += t.rows[ref].digest()
+	} else {
+		t.rows[ref].flags.set(unseen, false)
 	}
 	t.present += t.rows[ref].present()
 }

@@ -149,3 +149,13 @@ func BenchmarkDriver(b *testing.B) {
 		})
 	}
 }
+
+// Members gossip to a process that has restarted without seeds, also if they do
+// not hear it.
+func TestGossipAloneGivesNoMajority(t *testing.T) {
+	c := newCable(t, nil)
+	c.exchange(c.ping(t, 4))
+	if listed := len(c.node.Members()); listed != 5 || c.node.Majority(5) || !c.node.Majority(1) {
+		t.Errorf("it lists %d members; Majority(5) is %v, and Majority(1) %v", listed, c.node.Majority(5), c.node.Majority(1))
+	}
+}

@@ -17,6 +17,9 @@ import (
 // conclude from our response that we know of its departure, our own user has to
 // see it too.
 func (n *Node) flush(in *inbound) {
+	if !n.hadContact.Load() && n.machine.HadContact() {
+		n.hadContact.Store(true)
+	}
 	if events := n.machine.Events(); len(events) > 0 {
 		n.directory.Apply(events)
 		for i := range events {

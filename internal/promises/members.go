@@ -24,9 +24,6 @@ func majorityEnds(h *history) string {
 	names := make(map[time.Duration][]int) // the number on the side of each process
 	for _, p := range h.processes {
 		for _, t := range p.majority {
-			if t < p.life.from+majorityLimit && h.foundFirst(p) {
-				continue
-			}
 			if names[t] == nil {
 				names[t] = h.namesInContact(t-majorityLimit, t)
 			}
@@ -36,13 +33,6 @@ func majorityEnds(h *history) string {
 		}
 	}
 	return ""
-}
-
-// foundFirst reports whether a process may have been found by members before a
-// seed has answered it. They knew an earlier process at its place, and it believes
-// what they gossip.
-func (h *history) foundFirst(p *record) bool {
-	return slices.ContainsFunc(h.processes[:p.id], func(q *record) bool { return q.place == p.place })
 }
 
 // resumed returns the number of other processes whose pause has ended in the
@@ -167,6 +157,9 @@ func goneIsDropped(h *history) string {
 				if !p.runs(from, t) || overlaps(p.pauses, from, t) {
 					continue
 				}
+				if limit == goneLimit && !slices.ContainsFunc(h.processes, func(q *record) bool { return q != p && sides.same(p, q) && p.knew(q, from) }) {
+					continue // it has no second accuser
+				}
 				for _, q := range h.processes {
 					if sides.same(p, q) {
 						continue
@@ -229,13 +222,12 @@ func (h *history) someEnded(from, to time.Duration, except string) bool {
 func failureIsTold(h *history) string {
 	for p, e := range h.failuresOfLiving() {
 		q := e.about
-		if !h.settled() || !p.survived() || !q.survived() || p.isolated(e.at) || overlaps(q.delayed, e.at, e.at) {
+		if !h.settled() || !p.survived() || !q.survived() || p.isolated(e.at) || overlaps(q.delayed, e.at-aftermath, e.at) {
 			continue
 		}
-		// Another member may have told it of the same verdict before p learned of that,
-		// also long before if the two have had no contact since.
+		// Another member may have told it of the same verdict before p learned of that.
 		if !slices.ContainsFunc(q.events, func(told event) bool {
-			return told.Kind == swim.EventDeclaredFailed && (told.at >= e.at-aftermath || !h.sidesDuring(told.at+aftermath/3, e.at-time.Second).same(p, q))
+			return told.Kind == swim.EventDeclaredFailed && told.at >= e.at-aftermath
 		}) {
 			return fmt.Sprintf("%s, and %v receives no EventDeclaredFailed", describeFailure(p, e), q)
 		}

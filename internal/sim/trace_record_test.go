@@ -134,6 +134,7 @@ func (r *recorder) readers(m *core.Machine, o *observed, now time.Duration, subj
 	read("Agreement", int64(have), int64(want))
 	read("Agrees", bit(m.Agrees()))
 	read("Confirmed", int64(confirmed), int64(members))
+	read("HadContact", bit(m.HadContact()))
 	read("Isolated", bit(m.Isolated()))
 	read("OnProbation", bit(m.OnProbation()))
 	read("PacketsBlocked", bit(m.PacketsBlocked()))

@@ -1,0 +1,114 @@
+package core_test
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/protocol"
+	"github.com/swim-go/swim/wire"
+)
+
+// Members send to a restarted process also if they do not hear it.
+func TestStrangersCountAfterAnAnswer(t *testing.T) {
+	b := newBench(t)
+	b.meet(numbered(12)...)
+	b.m.Join(0, addr("seed"))
+	x, y, z := claim("x", 0, wire.Alive, ""), claim("y", 0, wire.Alive, ""), claim("z", 0, wire.Alive, "")
+	before := b.m.Len()
+	if b.gossip("x", x, y, z); b.m.Len() != before {
+		t.Fatalf("it lists %d members of a stranger's gossip", b.m.Len()-before)
+	}
+	b.ack(of(protocol.Ping, b.packets)[0])
+	b.want("x", wire.Alive, 0)
+	// The list of a seed is complete when the join returns.
+	b.receive("seed", wire.Message{Kind: protocol.SyncReply, Seq: 1, Updates: []wire.Update{y}})
+	b.want("y", wire.Alive, 0)
+	if b.m.Len() != before+2 {
+		t.Errorf("it lists %d new members, want x and y", b.m.Len()-before)
+	}
+}
+
+func TestAnswersOfOutsidersAreNoContact(t *testing.T) {
+	b := newBench(t)
+	b.meet("a", "b")
+	for b.now < 40*time.Second {
+		b.until(b.now + time.Second)
+		b.answer("outsider")
+	}
+	if b.m.Len() != 1 {
+		t.Errorf("it lists %d members after 40 s without an answer of any", b.m.Len())
+	}
+}
+
+// A probe from the time alone says nothing about a member after that.
+func TestProbeFromSolitudeFailsNoRow(t *testing.T) {
+	b := newBench(t)
+	b.meet("a", "b", "c", "d")
+	b.until(time.Minute)
+	pending := b.next(protocol.Ping).Msg.Target
+	other := "a"
+	if pending == other {
+		other = "b"
+	}
+	b.answer(other)
+	b.among(other, b.now+1200*time.Millisecond)
+	if m, _ := b.m.Peer(pending); !protocol.Live(m.State) {
+		t.Errorf("the row of %s is %v before a roll call has asked it", pending, m.State)
+	}
+}
+
+// This node may reach only one of many members, which has to be the second
+// accuser.
+func TestLastCallsReachTheMemberHeardLast(t *testing.T) {
+	b := newBench(t, noProbes)
+	b.meet(append(numbered(60), "x", "witness", "near")...)
+	b.gossip("witness", claim("x", 1, wire.Alive, "witness"))
+	b.gossip("m0", claim("x", 1, wire.Suspect, "m0"))
+	requests := of(protocol.PingReq, plain(b.among("near", 20*time.Second)))
+	for _, relay := range []string{"witness", "near"} {
+		if !slices.ContainsFunc(requests, func(p core.Packet) bool { return p.To == addr(relay) }) {
+			t.Errorf("no last call asks %s: %v", relay, describe(requests))
+		}
+	}
+}
+
+// A firewall that resets connections makes a process look ended, and such a
+// verdict crosses the cut when that ends.
+func TestOnlyProofOfAnEndIsNotChecked(t *testing.T) {
+	accuser := newBench(t, noProbes)
+	accuser.meet("x", "a", "b")
+	accuser.m.Accuse(0, "x", 1)
+	accuser.gossip("a", claim("x", 0, wire.Suspect, "a"))
+	told := about("x", plain(accuser.among("a", 5*time.Second)))
+	i := slices.IndexFunc(told, func(u wire.Update) bool { return u.State == wire.Failed })
+	if i < 0 || told[i].Cause != wire.Ended {
+		t.Fatalf("the accuser gossips %+v", told)
+	}
+	verdict := told[i]
+	verdict.From = "a"
+	for want, update := range map[wire.State]wire.Update{wire.Alive: verdict, wire.Failed: proved(claim("x", 0, wire.Failed, "a"))} {
+		b := newBench(t, noProbes)
+		b.meet("x", "a", "b")
+		b.gossip("a", update)
+		b.want("x", want, 0)
+	}
+}
+
+// A member that was away can believe an old verdict. Its users then act on it.
+func TestLateVerdictIsToldAgain(t *testing.T) {
+	b := newBench(t)
+	b.meet("a", "b", "c")
+	for _, step := range []struct {
+		after time.Duration
+		by    string // none in the pings of a member that still believes it
+		told  bool
+	}{{0, "a", true}, {20 * time.Second, "a", false}, {20 * time.Second, "", false}, {0, "a", true}, {time.Second, "a", false}} {
+		b.keepWell(step.after)
+		b.gossip("a", claim("self", 0, wire.Failed, step.by))
+		if told := slices.ContainsFunc(b.events, func(e core.Event) bool { return e.Kind == core.DeclaredFailed }); told != step.told {
+			t.Errorf("at %v the verdict is told: %v", b.now, told)
+		}
+	}
+}

@@ -53,6 +53,10 @@ func (r *run) settle() {
 // agreeLimit.
 const fewFailed = 4
 
+// fewSeekers is the number of members that look at their seeds in each
+// SeedInterval. In a larger cluster, a seed that only one has waits longer.
+const fewSeekers = 4
+
 // isSplit reports whether some processes have no way to find the others.
 func (r *run) isSplit() bool {
 	living := r.living()
@@ -62,7 +66,8 @@ func (r *run) isSplit() bool {
 			m, ok := p.node.Member(q.name)
 			// A new process without seeds waits for its turn among the failed members.
 			soon := m.Epoch == q.node.Local().Epoch || len(p.node.Members(swim.Failed)) <= fewFailed
-			if r.plan.discover || slices.Contains(p.seeds, q.socket.Addr()) || ok && soon && m.Addr == q.socket.Addr() && m.State != swim.Left && !r.hasLeft(m) {
+			seeks := slices.Contains(p.seeds, q.socket.Addr()) && len(p.node.Members()) <= fewSeekers
+			if r.plan.discover || seeks || ok && soon && m.Addr == q.socket.Addr() && m.State != swim.Left && !r.hasLeft(m) {
 				known.join(p.record, q.record)
 			}
 		}

@@ -21,6 +21,10 @@ func (m *Machine) applyClaim(u *wire.Update, fromList, spread bool) {
 		m.refutation.applyClaim(u)
 		return
 	}
+	if m.in.replaced && (u.State == wire.Suspect || u.State == wire.Failed) {
+		m.stats.ClaimsStale++ // a kernel still sends the streams of an ended process when a cut heals
+		return
+	}
 	if !known {
 		m.addMember(u, spread)
 		return

@@ -112,3 +112,16 @@ func TestLateVerdictIsToldAgain(t *testing.T) {
 		}
 	}
 }
+
+// Over TCP, the last messages of a process can arrive long after its end.
+func TestReplacedProcessAccusesNobody(t *testing.T) {
+	b := newBench(t)
+	b.meet("a", "b", "c")
+	b.gossip("b", epoch2(claim("a", 0, wire.Alive, "")))
+	b.gossip("a", claim("b", 0, wire.Suspect, "a"), proved(claim("c", 0, wire.Failed, "a")), claim("self", 0, wire.Failed, "a"))
+	b.want("b", wire.Alive, 0)
+	b.want("c", wire.Alive, 0)
+	if slices.ContainsFunc(b.events, func(e core.Event) bool { return e.Kind == core.DeclaredFailed }) {
+		t.Error("its verdict about this node is told")
+	}
+}

@@ -29,6 +29,7 @@ type input struct {
 	sender   string   // refers to the packet
 	from     wire.Ref // of the sender, or wire.Self if it was no live member before this message
 	newcomer bool     // the sender was no live member before this message
+	replaced bool     // the sender's member has a later process
 	answer   bool     // the message shows that the sender hears this node
 	direct   bool     // the sender has turned to this process: it joins, or has a message for it
 	refusal  error    // the reason for which an update of the sender about itself is not admitted

@@ -97,7 +97,7 @@ func (m *Machine) receiveFromNamesake(from Path, msg *wire.Message) {
 // member before is a newcomer: it is joining and has no other member to ask.
 func (m *Machine) findSender(s *wire.Sender) {
 	ref, ok := m.table.findSender(s.Name)
-	m.in.sender = s.Name
+	m.in.sender, m.in.replaced = s.Name, ok && m.table.row(ref).identity.Epoch > s.Epoch
 	if m.in.newcomer = !ok || !m.table.peer(ref) || m.table.row(ref).identity.Epoch != s.Epoch; !m.in.newcomer {
 		m.in.from = ref
 	}

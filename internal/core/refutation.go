@@ -120,7 +120,7 @@ const toldPeriods = 30
 // if a member has believed it until long after that, and says so; see untold.
 func (r *refutation) noteVerdict(u *wire.Update) {
 	last, self := &r.verdict, r.table.self()
-	if u.State != wire.Failed || self.state == wire.Left || u.Epoch != r.table.epoch() {
+	if u.State != wire.Failed || self.state == wire.Left || u.Epoch != r.table.epoch() || r.in.replaced {
 		return
 	}
 	if u.Epoch != last.epoch || u.Incarnation > last.incarnation {

@@ -71,6 +71,25 @@ func (m *Machine) knownFor(o *origin) time.Duration {
 
 func (m *Machine) sinceMeeting(c *change) time.Duration { return m.now - c.met + m.paused - c.paused }
 
+// atLeastKnown corrects the time for which a member says that it has known
+// another node's origin. The request may have waited in a stream during a cut,
+// and the two have probably known each other since this node met the later one.
+func (m *Machine) atLeastKnown(o *origin, name string, known time.Duration) time.Duration {
+	if o == m.self || known == 0 {
+		return known
+	}
+	both := m.intervals(keepFor)
+	for _, name := range [...]string{name, o.name} {
+		if c, _ := m.recent(name); c.met > 0 {
+			both = min(both, m.sinceMeeting(&c))
+		}
+	}
+	if both == m.intervals(keepFor) {
+		return 0
+	}
+	return max(known, both)
+}
+
 // beginning returns the first broadcast of an origin for a member that has known
 // the origin for some time, or 0 for long. It is exact for the broadcasts of this
 // node. Of another origin, it only serves to send the member those that it may

@@ -267,6 +267,7 @@ func (m *Machine) hearList(sender *wire.Member, msg *wire.Message) {
 		o.listed = m.answers.lists
 		from := theirs.next
 		if from == 0 {
+			theirs.known = m.atLeastKnown(o, sender.Name, theirs.known)
 			from = m.beginning(o, sender.Name, theirs.known)
 		}
 		repair.send(o, from, &theirs)

@@ -30,6 +30,7 @@ var stories = map[string]string{
 	"a message before its sender":      "nodes=5; 33.343s no-packets a=0-4 b=0-4 for=1s; 34s kill a=4; 34s start-moved a=4; 35s send a=4 b=3 n=4000",
 	"a mute process hears strangers":   "nodes=8; 4s one-way a=2 b=0-1,3-7 for=6s; 8s kill a=0-3,5-6; 8s start a=0-3,5-6",
 	"a stranger answers for a member":  "nodes=5; 1s pause a=0-2 for=2m; 6s vanish a=3; 6s start-renamed a=3",
+	"a beginning is asked for late":    "nodes=2 places=4; 27s cut a=2 b=0-1 for=19s; 32s no-packets a=0-3 b=0-3 for=6s; 33s start-new a=3; 33s broadcast a=1 for=1s every=1s n=20; 33.928s start-new a=2; 36s cut a=0,2 b=1,3 for=9s",
 	"a restart during a pause":         "nodes=4; 679ms no-packets a=1 b=0,2-3 for=6s; 3s pause a=2 for=36s; 4.818s kill a=1; 24s start a=1",
 	"old acks of a paused member":      "nodes=2; 4s pause a=0 for=32s; 10s one-way a=1 b=0 for=1m13s",
 	"a return is heard one way":        "nodes=4; 40s one-way a=0 b=1-3 for=1m19s; 40s one-way a=2-3 b=0-1 for=1m24s",

@@ -175,6 +175,8 @@ func (m *Machine) needsAnswer(known bool, u *wire.Update) bool {
 		return unanswered && m.in.answer
 	case m.health.Isolated(), !known && unanswered:
 		return true
+	case m.now < m.recent.streamsAt && !m.in.answer: // the message may be as old as the pause
+		return true
 	case !known && !vouched && !m.in.direct && m.antiEntropy.isJoining():
 		// It cannot miss any member yet, and those that knew an earlier process at
 		// its address send to it, whether they hear it or not.

@@ -125,3 +125,27 @@ func TestReplacedProcessAccusesNobody(t *testing.T) {
 		t.Error("its verdict about this node is told")
 	}
 }
+
+func TestJoinThatWaitedInAPauseNeedsAnAnswer(t *testing.T) {
+	b := newBench(t)
+	b.m.Resumed(0, time.Minute)
+	b.receiveFrom(core.Path{Addr: addr("x"), Stream: true}, "x", wire.Message{Kind: protocol.Sync, Seq: 1, Updates: []wire.Update{claim("x", 0, wire.Alive, "")}})
+	if b.m.Len() != 1 {
+		t.Fatal("x is listed, and may be gone for a minute")
+	}
+	b.ack(b.only(protocol.Ping))
+	b.want("x", wire.Alive, 0)
+}
+
+func TestNewsGoesRoundTheRing(t *testing.T) {
+	b := newBench(t, func(c *core.Config) { c.Neighbours = true })
+	b.meet(numbered(50)...)
+	neighbour := b.next(protocol.Ping)
+	b.ack(neighbour.Packet)
+	b.keepWell(5 * time.Second)
+	b.gossip("m1", claim("m1", 1, wire.Alive, ""))
+	round := of(protocol.Gossip, plain(b.until(b.now)))
+	if len(round) != 3 || !slices.ContainsFunc(round, func(p core.Packet) bool { return p.To == neighbour.To }) {
+		t.Errorf("the first round is %v, and the neighbour %s", describe(round), neighbour.To)
+	}
+}

@@ -25,6 +25,7 @@ type gossip struct {
 	last  time.Duration // time of the last one
 	soon  time.Duration // earliest time of a quick one
 	quick int           // the number of quick rounds that news has left
+	fresh bool          // news has had no round yet
 
 	updates load // of all updates
 	ends    load // of those that hurry is called for
@@ -35,7 +36,7 @@ type gossip struct {
 
 // gossipDetector is the part of the failure detector that gossip uses.
 type gossipDetector interface {
-	picker
+	gossipTargets(n int, news bool) []wire.Ref
 	blocksPackets(ref wire.Ref) bool
 	pingStream(ref wire.Ref, seq uint32) *wire.Message
 }
@@ -144,7 +145,7 @@ func (g *gossip) hurry() {
 // startQuickRounds starts as many quick rounds as it takes to send a new update
 // as often as it should be.
 func (g *gossip) startQuickRounds() {
-	g.quick = 1 // transmitLimit depends on it
+	g.quick, g.fresh = 1, true // transmitLimit depends on quick
 	g.quick = min(1+g.transmitLimit()/g.GossipFanout, quickRounds)
 	g.next = min(g.next, max(g.now, g.soon))
 }
@@ -184,7 +185,9 @@ func (g *gossip) tick() {
 // all of them left out updates that found no space.
 func (g *gossip) sendRound() (bytes int, full bool) {
 	full, streams := true, false
-	for _, ref := range g.detector.pick(g.GossipFanout, wire.ForGossip, wire.Self) {
+	targets := g.detector.gossipTargets(g.GossipFanout, g.fresh)
+	g.fresh = false
+	for _, ref := range targets {
 		waiting := g.cfg.Disseminator.Len()
 		if waiting == 0 {
 			break

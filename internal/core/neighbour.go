@@ -1,6 +1,8 @@
 package core
 
 import (
+	"slices"
+
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/wire"
 )
@@ -32,6 +34,19 @@ func (m *Machine) nextTarget() (wire.Ref, bool) {
 		}
 	}
 	return m.cfg.Selector.Next(m.rng)
+}
+
+// gossipTargets returns the members for a round of gossip, like pick. Random ones
+// alone miss a member now and then, so news also goes round the ring.
+func (m *Machine) gossipTargets(n int, news bool) []wire.Ref {
+	targets := m.pick(n, wire.ForGossip, wire.Self)
+	if !news || !m.cfg.Neighbours || len(targets) < 2 {
+		return targets
+	}
+	if next := m.neighbour.find(&m.table); next != wire.Self && !slices.Contains(targets, next) {
+		targets[len(targets)-1] = next
+	}
+	return targets
 }
 
 // find returns the alive member that follows this node on the ring, or

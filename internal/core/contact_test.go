@@ -44,18 +44,18 @@ func TestAnswersOfOutsidersAreNoContact(t *testing.T) {
 
 // A probe from the time alone says nothing about a member after that.
 func TestProbeFromSolitudeFailsNoRow(t *testing.T) {
-	b := newBench(t)
-	b.meet("a", "b", "c", "d")
-	b.until(time.Minute)
-	pending := b.next(protocol.Ping).Msg.Target
-	other := "a"
-	if pending == other {
-		other = "b"
-	}
-	b.answer(other)
-	b.among(other, b.now+1200*time.Millisecond)
-	if m, _ := b.m.Peer(pending); !protocol.Live(m.State) {
-		t.Errorf("the row of %s is %v before a roll call has asked it", pending, m.State)
+	members := []string{"a", "b", "c", "d"}
+	for _, back := range members {
+		b := newBench(t)
+		b.meet(members...)
+		b.until(time.Minute)
+		b.answer(back)
+		b.among(back, b.now+1200*time.Millisecond)
+		for _, name := range members {
+			if m, _ := b.m.Peer(name); !protocol.Live(m.State) {
+				t.Errorf("%s is back, and the row of %s is %v before a roll call has asked it", back, name, m.State)
+			}
+		}
 	}
 }
 

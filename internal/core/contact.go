@@ -61,13 +61,26 @@ func (m *Machine) noteMessage(from Path, msg *wire.Message) {
 	if m.in.answer = m.isAnswer(from, msg); m.in.answer && m.takesPart(msg) {
 		m.endIsolation()
 	}
-	m.hadContact = m.hadContact || m.in.answer || m.in.direct
+	if !m.hadContact && (m.in.answer || m.in.direct) {
+		m.noteFirstContact()
+	}
 	switch r := m.table.row(sender); {
 	case r.private == 0 || m.solitude.alone:
 	case m.in.answer && (r.private == wire.Failed || !m.rollCall.has(sender)): // otherwise it may be older than the call
 		m.show(sender, 0, protocol.Refuted)
 	case r.private == wire.Failed && msg.Kind == protocol.User: // users get no messages from a failed member
 		m.show(sender, wire.Suspect, protocol.ProbeFailed)
+	}
+}
+
+// noteFirstContact asks the members that this process has only heard of so far.
+// They may have sent to an earlier one at its address, and not hear this one.
+func (m *Machine) noteFirstContact() {
+	m.hadContact = true
+	for ref := range m.table.refs() {
+		if ref != m.in.from && !m.TrustedReturns && m.doubt(ref) {
+			m.askSoon(ref)
+		}
 	}
 }
 

@@ -149,3 +149,16 @@ func TestNewsGoesRoundTheRing(t *testing.T) {
 		t.Errorf("the first round is %v, and the neighbour %s", describe(round), neighbour.To)
 	}
 }
+
+func TestFirstContactProvesOneMember(t *testing.T) {
+	b := newBench(t)
+	b.gossip("x", claim("x", 0, wire.Alive, ""), claim("y", 0, wire.Alive, ""))
+	b.answer("x")
+	if y, _ := b.m.Member("y"); y.State != wire.Suspect || b.only(protocol.Ping).To != addr("y") {
+		t.Fatalf("y is %v without an answer", y.State)
+	}
+	b.ack(b.only(protocol.Ping))
+	if y, _ := b.m.Member("y"); y.State != wire.Alive {
+		t.Errorf("y is %v after its answer", y.State)
+	}
+}

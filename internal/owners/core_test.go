@@ -35,7 +35,7 @@ func TestOwnerRulesCatch(t *testing.T) {
 		"func (m *Machine) f() { m.refutation.probation.extend(0) }": "changes a field of refutation",
 		"func (m *Machine) f() { m.table.self().incarnation++ }":     "changes a field of table",
 		"func (g *gossip) f() { g.seq++ }":                           "changes a field of env",
-		"func (g *gossip) f() { g.table.set(1, nil, 0, 0) }":            "only setState",
+		"func (g *gossip) f() { g.table.set(1, nil, 0, 0) }":         "only setState",
 		"func (m *Machine) f() { m.cfg.Mark() }":                     "doubt.go: f changes",
 		"func (m *Machine) f(s *suspicion) { s.unproven++ }":         "doubt.go: f changes",
 		"func (m *Machine) f() { m.health.NoteSlow() }":              "doubt.go: f changes",

@@ -32,7 +32,7 @@ import (
 // No zone is ever cut off. The share is never zero, picks cross zones at even
 // intervals instead of at random, and all picks do if the own zone has too few
 // members. With 300 members in zones of 180, 90 and 30, updates spread as fast
-// as with RoundRobin, and 14% of the gossip packets cross zones instead of 54%.
+// as with random picks, and 14% of the gossip packets cross zones instead of 54%.
 //
 // Own and Zone are required. Do not copy a Zoned after its first use.
 type Zoned struct {

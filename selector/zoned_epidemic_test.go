@@ -43,6 +43,7 @@ func newRegion(seed uint64, sizes []int, zoned func(own string) core.Selector) *
 	r.Params.SyncInterval = -1
 	zoneAt := make(map[string]string) // by address
 	r.Configure = func(n *sim.Node, c *core.Config) {
+		c.RingNews = false // only the picks are compared
 		zone := zoneOfName(n.Name)
 		zoneAt[n.Addr] = zone
 		if zoned != nil {

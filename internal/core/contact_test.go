@@ -138,7 +138,7 @@ func TestJoinThatWaitedInAPauseNeedsAnAnswer(t *testing.T) {
 }
 
 func TestNewsGoesRoundTheRing(t *testing.T) {
-	b := newBench(t, func(c *core.Config) { c.Neighbours = true })
+	b := newBench(t, func(c *core.Config) { c.Neighbours, c.RingNews = true, true })
 	b.meet(numbered(50)...)
 	neighbour := b.next(protocol.Ping)
 	b.ack(neighbour.Packet)

@@ -40,7 +40,7 @@ func (m *Machine) nextTarget() (wire.Ref, bool) {
 // alone miss a member now and then, so news also goes round the ring.
 func (m *Machine) gossipTargets(n int, news bool) []wire.Ref {
 	targets := m.pick(n, wire.ForGossip, wire.Self)
-	if !news || !m.cfg.Neighbours || len(targets) < 2 {
+	if !news || !m.cfg.RingNews || len(targets) < 2 {
 		return targets
 	}
 	if next := m.neighbour.find(&m.table); next != wire.Self && !slices.Contains(targets, next) {

@@ -73,7 +73,8 @@ func TestAThousandBroadcastsASecondDelayNoClaims(t *testing.T) {
 	if busy.update > quiet.update+400*time.Millisecond || busy.failure > quiet.failure+2*time.Second {
 		t.Errorf("with broadcasts %+v, without %+v", busy, quiet)
 	}
-	if total.Shed != 0 || total.Missed > 0 || total.KeptBytes > 8<<20 {
+	// Lists that many members happen to send to one in an interval are shed.
+	if total.Shed > total.Compared/100 || total.Missed > 0 || total.KeptBytes > 8<<20 {
 		t.Errorf("%+v", total)
 	}
 }

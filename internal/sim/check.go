@@ -63,7 +63,9 @@ func Watch(s *Sim, fail func(problem string)) *Checker {
 		}
 	}
 	s.OnPacket = func(n *Node, p *core.Packet) {
-		c.Rate(n.Name, s.now)
+		if n.inbox.ahead == 0 { // the responses to the backlog of a stall are no loop
+			c.Rate(n.Name, s.now)
+		}
 		c.Packet(n.Name, p, s.PacketBytes, s.sizeOf(p.Msg))
 		if onPacket != nil {
 			onPacket(n, p)

@@ -155,7 +155,7 @@ func (s *Sim) config(n *Node) core.Config {
 		Params: s.Params, Name: n.Name, Addr: n.Addr,
 		Epoch:    uint64(s.now) + uint64(n.life),
 		Seed:     s.rng.Uint64(),
-		Selector: new(selector.RoundRobin), Neighbours: true,
+		Selector: new(selector.RoundRobin), Neighbours: true, RingNews: true,
 		MessageSize: s.codec.Size, UpdateSize: s.codec.UpdateSize,
 		Disseminator: new(disseminator.Piggyback),
 		PacketBytes:  s.PacketBytes, Streams: s.Net.Streams, MaxMembers: maxMembers,
@@ -166,6 +166,9 @@ func (s *Sim) config(n *Node) core.Config {
 	}
 	if s.Configure != nil {
 		s.Configure(n, &cfg)
+	}
+	if _, plain := cfg.Selector.(*selector.RoundRobin); !plain {
+		cfg.RingNews = false
 	}
 	return cfg
 }

@@ -97,7 +97,8 @@ func fillSwim(n *swim.Node, port *swimPort, members int) error {
 		return nil
 	}
 	end := time.After(patience)
-	m := wire.Message{Kind: protocol.Gossip, Sender: wire.Sender{Name: "teller", Epoch: birth}}
+	// An answer: the node would ping members that it has only heard of in gossip.
+	m := wire.Message{Kind: protocol.Receipt, Seq: 1, Sender: wire.Sender{Name: "teller", Epoch: birth}}
 	for i := 0; i < members; i += len(m.Updates) {
 		m.Updates = m.Updates[:0]
 		for j := i; j < min(i+fillPerPacket, members); j++ {

@@ -1,5 +1,7 @@
 package wire
 
+import "strconv"
+
 // MaxUpdates and MaxBroadcasts are the maximum numbers of each in a [Message].
 const (
 	MaxUpdates    = 1 << 17
@@ -27,6 +29,20 @@ func (m *Message) Reset() {
 	clear(m.Broadcasts)
 	// Payload may refer to a packet, so m cannot use its memory again.
 	*m = Message{Updates: m.Updates[:0], Broadcasts: m.Broadcasts[:0]}
+}
+
+var kindNames = [...]string{
+	1: "ping", "ping-req", "ack", "nack", "gossip", "sync", "sync-reply", "user", "refusal", "compare", "comparison",
+	"fetch", "fetched", "receipt", "user-state", "user-state-reply", "visit", "broadcast", "watch", "watched", "look", "looked",
+}
+
+// KindName returns the name of a Message.Kind, such as "ping", for a layer that
+// logs or counts messages. Later versions may add kinds.
+func KindName(kind uint8) string {
+	if kind > 0 && int(kind) < len(kindNames) {
+		return kindNames[kind]
+	}
+	return "Kind(" + strconv.Itoa(int(kind)) + ")"
 }
 
 // Sender identifies the process that sent a message.

@@ -45,8 +45,6 @@ type Config struct {
 	// Streams reports whether the transport has streams. Without them a
 	// payload has to fit into a packet.
 	Streams bool
-	// Identified reports whether the transport identifies senders.
-	Identified bool
 	Limits
 }
 
@@ -153,7 +151,7 @@ func (m *Machine) Receive(now time.Duration, from core.Path, msg *wire.Message) 
 // moment ago. It is known by its name and epoch: the address that a message
 // comes from is another one behind an address translator and over TCP.
 func (m *Machine) senderOf(from core.Path, msg *wire.Message) (wire.Member, bool) {
-	if protocol.CheckMessage(msg) != nil || m.cfg.Identified && from.Identity != "" && from.Identity != msg.Sender.Name {
+	if protocol.CheckMessage(msg) != nil || !from.Allows(msg.Sender.Name) {
 		return wire.Member{}, false
 	}
 	if msg.Sender.Name == m.cfg.Members.Local().Name {

@@ -14,14 +14,17 @@ type Path struct {
 	// Stream means that the message arrived over a stream, which the
 	// response uses too.
 	Stream bool
-	// Identity is the name that the transport has verified, if
-	// Config.Identified is set. It is valid during the input.
+	// Identity is the name that the transport has verified, or "". It is
+	// valid during the input.
 	Identity string
 	// Bytes is the size of the packet. A response to an address that is not
 	// known to be the sender's is limited to a multiple of it. 0 sets no
 	// limit.
 	Bytes int
 }
+
+// Allows reports whether a message on this path may have that sender.
+func (p *Path) Allows(sender string) bool { return p.Identity == "" || p.Identity == sender }
 
 // Packet is one message to send.
 type Packet struct {

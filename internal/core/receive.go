@@ -16,7 +16,7 @@ func (m *Machine) accept(from Path, msg *wire.Message) bool {
 		m.stats.MessagesInvalid++
 		return false
 	}
-	if m.cfg.Identified && from.Identity != "" && msg.Sender.Name != from.Identity {
+	if !from.Allows(msg.Sender.Name) {
 		m.stats.MessagesSpoofed++
 		return false
 	}

@@ -2,9 +2,6 @@ package node
 
 import (
 	"context"
-	"net"
-	"strconv"
-	"strings"
 	"time"
 
 	"github.com/swim-go/swim/internal/core"
@@ -94,29 +91,6 @@ func (n *Node) findAddress() {
 		})
 	}()
 	addr = n.layers.transport.Addr()
-}
-
-// warnIfExposed warns once that the node trusts the network, as soon as it
-// knows that other hosts may reach its transport, which has the address addr.
-// That can be long after Start: a transport that binds all addresses has a
-// loopback address until the network is up.
-func (n *Node) warnIfExposed(addr string) {
-	if !n.warned && n.layers.trustsNetwork() && (n.cfg.BindsAll || isExposed(addr)) {
-		n.warned = true
-		n.log.warn("no Sealer: every packet from the network is trusted", "addr", addr)
-	}
-}
-
-// isExposed reports whether addr is a host and a port number, and the host is
-// not known to be local. A Transport may give a host name instead of an IP
-// address, or use a notation of its own, such as "unix:/run/a.sock".
-func isExposed(addr string) bool {
-	host, port, err := net.SplitHostPort(addr)
-	if err != nil {
-		return false
-	}
-	_, err = strconv.ParseUint(port, 10, 16)
-	return err == nil && !strings.EqualFold(host, "localhost") && !isLoopback(addr)
 }
 
 // addressCheck is the check whether other members reach this node at the address

@@ -23,7 +23,7 @@ func newBroadcasts(c *Config, members *core.Machine, now time.Duration) *broadca
 	}
 	return broadcast.New(broadcast.Config{
 		Members: members, Interval: interval, Fanout: m.GossipFanout, RetransmitMult: m.RetransmitMult,
-		MessageSize: m.MessageSize, PacketBytes: m.PacketBytes, Streams: m.Streams, Identified: m.Identified,
+		MessageSize: m.MessageSize, PacketBytes: m.PacketBytes, Streams: m.Streams,
 		ForgetAfter: m.ForgetAfter, Limits: c.Broadcasts,
 	}, now)
 }

@@ -98,12 +98,10 @@ var errLoopEnded = errors.New("swim: the Codec, Sealer, Selector or Disseminator
 // runLoop runs the loop, and stops the node if a layer ends it.
 func (n *Node) runLoop() {
 	returned := false
-	defer func() {
-		if !returned {
-			n.log.ended("a layer", nil)
-			n.stop(errLoopEnded)
-		}
-	}()
+	defer onGoexit(&returned, func() {
+		n.log.ended("a layer", nil)
+		n.stop(errLoopEnded)
+	})
 	n.loop()
 	returned = true
 }

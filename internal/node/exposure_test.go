@@ -65,6 +65,9 @@ func TestOpenNodeWarnsOverAnyTransport(t *testing.T) {
 		"LOCALHOST:1":        0,
 		"a":                  0, // no address in a network
 		"unix:/run/a.sock":   0,
+		"ws://192.0.2.1/a":   1,
+		"wss://a.example:1":  1,
+		"ws://[::1]:80/a":    0,
 	} {
 		t.Run(addr, func(t *testing.T) {
 			bubble(t, func(t *testing.T, n network) {
@@ -76,6 +79,28 @@ func TestOpenNodeWarnsOverAnyTransport(t *testing.T) {
 			})
 		})
 	}
+}
+
+// A notation of its own may be that of a message bus.
+func TestOpenNodeWarnsOfUnknownNotations(t *testing.T) {
+	for addr, want := range map[string]int{"swim.nodes.a": 1, "/run/a": 0, "@a": 0, "a.sock": 0, "unix:a": 0} {
+		bubble(t, func(t *testing.T, n network) {
+			out := n.startLogged(claiming{disclaiming{forwarding{n.listen("a")}}, func() string { return addr }})
+			if n.pass(time.Second); out.count("no Sealer") != want {
+				t.Errorf("%s: warned %d times, want %d", addr, out.count("no Sealer"), want)
+			}
+		})
+	}
+}
+
+func TestOpenNodeWarnsBehindAProxy(t *testing.T) {
+	bubble(t, func(t *testing.T, n network) {
+		local := claiming{n.listen("a"), func() string { return "127.0.0.1:8080" }}
+		out := n.startLogged(local, func(c *swim.Config) { c.Advertise = "192.0.2.1:80" })
+		if n.pass(time.Second); out.count("no Sealer") != 1 {
+			t.Errorf("warned %d times", out.count("no Sealer"))
+		}
+	})
 }
 
 // A transport that binds all addresses has a loopback address until the network

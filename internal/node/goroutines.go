@@ -34,18 +34,27 @@ func (g *goroutines) run(f func()) {
 func (g *goroutines) runOnce(f, ended func()) {
 	g.running.Go(func() {
 		returned := false
-		defer func() {
-			if returned {
-				return
-			}
+		defer onGoexit(&returned, func() {
 			g.log.ended("a layer", nil)
 			if ended != nil {
 				ended()
 			}
-		}()
+		})
 		f()
 		returned = true
 	})
+}
+
+// onGoexit calls f if the function that defers it neither returns nor panics.
+// A panic goes on and ends the process: a layer may have left any state behind.
+func onGoexit(returned *bool, f func()) {
+	if *returned {
+		return
+	}
+	if p := recover(); p != nil {
+		panic(p)
+	}
+	f()
 }
 
 // sleep returns false if the channel is closed before the time has passed.

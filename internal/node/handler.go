@@ -44,13 +44,9 @@ func (n *Node) receiveNow(in *inbound) bool {
 	if len(n.inbox) > 0 || !n.turn.TryLock() { // earlier packets come first
 		return false
 	}
+	defer n.turn.Unlock()
 	returned := false
-	defer func() {
-		if !returned { // a layer has ended this goroutine in the middle of an input
-			n.stop(errLoopEnded)
-		}
-		n.turn.Unlock()
-	}()
+	defer onGoexit(&returned, func() { n.stop(errLoopEnded) }) // in the middle of an input
 	if n.context.Err() == nil {
 		n.receive(in)
 		n.arm()

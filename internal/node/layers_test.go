@@ -63,11 +63,16 @@ func TestOptionalMethodsTakeEffect(t *testing.T) {
 		"memory":             {func(m memory) Transport { return m }, []string{"Streams", "prompt", "inMemory"}},
 		"streams":            {func(m memory) Transport { return streams{m} }, []string{"Streams"}},
 		"ReadPacketIdentity": {func(m memory) Transport { return withIdentity{m} }, []string{"Identified"}},
-		"Connecting":         {func(m memory) Transport { return withConnecting{m} }, []string{"Connecting"}},
+		"Connecting":         {func(m memory) Transport { return withConnecting{m} }, []string{"Connecting", "OneWay"}},
 		"OnRejection":        {func(m memory) Transport { return withRejection{m, &registered} }, []string{"rejections"}},
 		"FromAnyPort":        {func(m memory) Transport { return withAnyPort{m, true} }, []string{"OneWay"}},
 		"not FromAnyPort":    {func(m memory) Transport { return withAnyPort{m, false} }, nil},
 		"Prompt":             {func(m memory) Transport { return withPrompt{m, true} }, []string{"prompt"}},
+		"embedded Prompt":    {func(m memory) Transport { return struct{ withPrompt }{withPrompt{m, true}} }, nil},
+		"wrapped Prompt":     {func(m memory) Transport { return packets{withPrompt{m, true}} }, nil},
+		"wrapped identity":   {func(m memory) Transport { return packets{withIdentity{m}} }, nil},
+		"wrapped Connecting": {func(m memory) Transport { return packets{withConnecting{m}} }, []string{"Connecting", "OneWay"}},
+		"wrapped rejections": {func(m memory) Transport { return packets{withRejection{m, &registered}} }, []string{"rejections"}},
 		"not Prompt":         {func(m memory) Transport { return withPrompt{m, false} }, nil},
 	} {
 		t.Run(name, func(t *testing.T) {

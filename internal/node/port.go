@@ -19,6 +19,7 @@ import (
 // to its handler.
 //
 //	packets.go, outbox.go        packets that arrive, and those to send
+//	conn.go                      the streams of the Transport
 //	stream.go, slot.go           streams that peers open
 //	exchange.go, pingstream.go   streams with a request of this node
 //	acceptance.go                hosts that accept the stream of a ping
@@ -56,6 +57,9 @@ type port struct {
 	watchers *watchers
 	sends    *sendQueues
 	pings    pingStreams // those in dialing that are pings
+
+	closingIn, closingOut *closers
+	warnedOfNames         atomic.Bool // see identity
 
 	// Each of these has one place for every use that may be under way.
 	dialing  chan struct{} // streams to other members
@@ -126,6 +130,8 @@ func newPort(cfg portConfig, l *layers, h handler, sources *directory.Sources, g
 		slots:      newStreamSlots(cfg.streams, &c.StreamsReplaced),
 		unopened:   newUnopened(cfg.streamBytes, &c.UnopenedFull),
 		watchers:   newWatchers(),
+		closingIn:  newClosers(),
+		closingOut: newClosers(),
 		sends:      newSendQueues(share),
 		dialing:    make(chan struct{}, cfg.streams),
 		fetching:   make(chan struct{}, share),

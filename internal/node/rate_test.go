@@ -19,8 +19,8 @@ func sourcesOf(anyPort bool, addrs ...string) *directory.Sources {
 }
 
 func TestSourcesOverConnectionsAreHosts(t *testing.T) {
-	if readLayers(struct{ Transport }{new(transport.TCP)}, nil, "").anyPort {
-		t.Error("a wrapper that hides what it wraps is by host")
+	if !readLayers(struct{ Transport }{new(transport.TCP)}, nil, "").anyPort {
+		t.Error("a wrapper of TCP is not by host")
 	}
 	l := readLayers(struct{ *transport.TCP }{new(transport.TCP)}, nil, "")
 	k := sourcesOf(l.anyPort, "10.0.0.1:7946")

@@ -2,7 +2,6 @@ package node
 
 import (
 	"errors"
-	"net"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -68,7 +67,7 @@ type streamSlots struct {
 
 // slot is a stream of a peer. One goroutine uses it.
 type slot struct {
-	net.Conn
+	*conn
 	all     *streamSlots
 	host    netaddr.Network
 	watcher string // the name of the peer if it watches this node: then the stream stays open
@@ -106,8 +105,8 @@ func (t *streamSlots) taken() int {
 
 // admit adds a stream, which replaces another if there are too many. It returns
 // nil if the others are young or have complete requests.
-func (t *streamSlots) admit(conn net.Conn) *slot {
-	s := &slot{Conn: conn, all: t, host: netaddr.NetworkOf(conn.RemoteAddr().String()), began: time.Now()}
+func (t *streamSlots) admit(conn *conn) *slot {
+	s := &slot{conn: conn, all: t, host: netaddr.NetworkOf(conn.RemoteAddr().String()), began: time.Now()}
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if len(t.open)-t.placed >= arrivingPerPlace*t.most {
@@ -250,7 +249,7 @@ func (s *slot) interrupt() {
 	s.stopReading()
 }
 
-func (s *slot) stopReading() { _ = s.SetReadDeadline(time.Unix(1, 0)) }
+func (s *slot) stopReading() { _ = s.SetReadDeadline(longAgo) }
 
 // extend sets a deadline of the stream to that of the peer. Under the lock, it
 // cannot undo that of stopReading.
@@ -281,7 +280,7 @@ func (s *slot) Read(p []byte) (int, error) {
 	if err := s.extend(s.SetReadDeadline); err != nil {
 		return 0, err
 	}
-	n, err := s.Conn.Read(p)
+	n, err := s.conn.Read(p)
 	s.addMoved(n)
 	if err != nil && s.wasReplaced() {
 		err = errCrowded
@@ -296,7 +295,7 @@ func (s *slot) Write(p []byte) (written int, err error) {
 			break
 		}
 		var n int
-		n, err = s.Conn.Write(p[written:min(written+writeChunkBytes, len(p))])
+		n, err = s.conn.Write(p[written:min(written+writeChunkBytes, len(p))])
 		written += n
 		s.addMoved(n)
 	}

@@ -44,7 +44,7 @@ func TestSlowestOfTheGreediestGivesWay(t *testing.T) {
 		admit := func(from string) (*slot, net.Conn) {
 			end, peer := newPipe(t, from)
 			start := time.Now()
-			s := table.admit(end)
+			s := table.admit(&conn{Conn: end, closers: newClosers()})
 			if took := time.Since(start); took > 0 {
 				t.Errorf("admitted after %v", took)
 			}
@@ -105,7 +105,7 @@ func TestYoungStreamsStay(t *testing.T) {
 		table := newStreamSlots(1, new(atomic.Uint64))
 		admitted := 0
 		for range 3 * arrivingPerPlace {
-			if end, _ := newPipe(t, "10.0.0.1:1"); table.admit(end) != nil {
+			if end, _ := newPipe(t, "10.0.0.1:1"); table.admit(&conn{Conn: end, closers: newClosers()}) != nil {
 				admitted++
 			}
 		}
@@ -122,13 +122,14 @@ func TestPlacesAreKeptForAWhile(t *testing.T) {
 		table := newStreamSlots(1, new(atomic.Uint64))
 		place := func(from string, closing chan struct{}) (s *slot, ok bool, took time.Duration) {
 			end, _ := newPipe(t, from)
-			s, start := table.admit(end), time.Now()
+			s, start := table.admit(&conn{Conn: end, closers: newClosers()}), time.Now()
 			ok = s.takePlace(closing)
 			return s, ok, time.Since(start)
 		}
 		first, _, _ := place("a", nil)
 		first.setStage(responding)
 		s, ok, took := place("b", nil)
+		synctest.Wait()
 		if !ok || took != minPlaceTime || !first.Conn.(*pipeEnd).closed.Load() {
 			t.Fatalf("a place after %v: %v", took, ok)
 		}
@@ -158,7 +159,7 @@ func TestWritesHaveToMakeHeadway(t *testing.T) {
 			whole bool
 		}{{2 * minStreamRate, true}, {minStreamRate / 8, false}, {0, false}} {
 			end, peer := newPipe(t, "a")
-			s := newStreamSlots(1, new(atomic.Uint64)).admit(end)
+			s := newStreamSlots(1, new(atomic.Uint64)).admit(&conn{Conn: end, closers: newClosers()})
 			stop := make(chan struct{})
 			go func() {
 				buf := make([]byte, 1024)

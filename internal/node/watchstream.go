@@ -34,10 +34,10 @@ var keepAlive = net.KeepAliveConfig{Enable: true, Idle: 2 * time.Minute, Interva
 
 // greet opens a stream for an action, and returns it if the process responds
 // within the time limit.
-func (p *port) greet(a watch.Action, self wire.Sender, limit time.Duration) (greeted net.Conn, result watch.Result, epoch uint64) {
+func (p *port) greet(a watch.Action, self wire.Sender, limit time.Duration) (greeted *conn, result watch.Result, epoch uint64) {
 	ctx, cancel := context.WithTimeout(p.context, limit)
 	defer cancel()
-	conn, err := p.layers.streams.DialStream(ctx, a.Addr)
+	conn, err := p.dialStream(ctx, a.Addr)
 	if err != nil {
 		return nil, dialResult(ctx, err), 0
 	}
@@ -47,17 +47,13 @@ func (p *port) greet(a watch.Action, self wire.Sender, limit time.Duration) (gre
 		_ = conn.Close()
 		return nil, greetResult(ctx, err), 0
 	}
-	if c, ok := conn.(interface {
-		SetKeepAliveConfig(net.KeepAliveConfig) error
-	}); ok {
-		_ = c.SetKeepAliveConfig(keepAlive)
-	}
+	conn.setKeepAlive(keepAlive)
 	return conn, watch.Greeted, epoch
 }
 
 // askGreeting says which process this node wants to watch, and returns the epoch
 // of the one that responds.
-func (p *port) askGreeting(ctx context.Context, conn net.Conn, a watch.Action, self wire.Sender) (epoch uint64, err error) {
+func (p *port) askGreeting(ctx context.Context, conn *conn, a watch.Action, self wire.Sender) (epoch uint64, err error) {
 	request := &wire.Message{Kind: protocol.Watch, Seq: max(a.ID, 1), Target: a.Name, Sender: self}
 	*protocol.TargetEpoch(request) = a.Epoch
 	if a.Kind == watch.Greet {
@@ -78,10 +74,9 @@ func (p *port) askGreeting(ctx context.Context, conn net.Conn, a watch.Action, s
 	if err := rejectionIn(frame.first()); err != nil {
 		return 0, err
 	}
-	from := core.Path{Addr: a.Addr, Stream: true, Identity: peerIdentity(conn)}
+	from := core.Path{Addr: a.Addr, Stream: true, Identity: p.identity(conn)}
 	err = p.withMessage(ctx, frame, from, func(in *inbound) error {
-		if in.msg.Kind != protocol.Watched || in.msg.Sender.Name != a.Name || protocol.CheckMessage(&in.msg) != nil ||
-			p.layers.identifies && from.Identity != "" && from.Identity != a.Name {
+		if in.msg.Kind != protocol.Watched || in.msg.Sender.Name != a.Name || protocol.CheckMessage(&in.msg) != nil || !from.Allows(a.Name) {
 			return errRejected
 		}
 		epoch = in.msg.Sender.Epoch
@@ -115,14 +110,14 @@ func greetResult(ctx context.Context, err error) watch.Result {
 
 // endOf waits until the other side of a watch closes it, or it has to be
 // renewed.
-func endOf(conn net.Conn) watch.End {
-	if end := expiry(conn); !end.IsZero() {
+func endOf(conn *conn) watch.End {
+	if end := conn.expiry(); !end.IsZero() {
 		// Well before the other side ends it: after a goodbye, the member
 		// would not be watched for a while.
 		_ = conn.SetReadDeadline(end.Add(-time.Until(end) / 3))
 	}
 	var b [1]byte
-	switch n, err := conn.Read(b[:]); {
+	switch n, err := io.ReadFull(conn, b[:]); {
 	case n == 1 && b[0] == goodbye:
 		return watch.Goodbye
 	case errors.Is(err, io.EOF):
@@ -133,25 +128,16 @@ func endOf(conn net.Conn) watch.End {
 	return watch.Reset
 }
 
-// expiry returns the time by which the peer of a stream has to be verified again,
-// or the zero time.
-func expiry(conn net.Conn) time.Time {
-	if c, ok := conn.(interface{ Expires() time.Time }); ok {
-		return c.Expires()
-	}
-	return time.Time{}
-}
-
 // hold keeps the stream of a watcher open until one of the two nodes ends, or
 // the stream expires.
-func (p *port) hold(watcher string, conn net.Conn) {
+func (p *port) hold(watcher string, conn *conn) {
 	defer closeWith(p.context, conn)()
-	_ = conn.SetDeadline(expiry(conn))
+	_ = conn.SetDeadline(conn.expiry())
 	if p.watchers.enter(watcher, conn) {
 		defer p.watchers.leave(watcher, conn)
 		defer context.AfterFunc(p.watchers.dismissed, func() { endHold(conn) })()
 		var b [1]byte
-		_, _ = conn.Read(b[:]) // the watcher sends nothing
+		_, _ = io.ReadFull(conn, b[:]) // the watcher sends nothing
 	} else {
 		p.counters.WatchesFull.Add(1)
 	}
@@ -177,7 +163,7 @@ type watchers struct {
 	dismissAll context.CancelFunc
 
 	mu     sync.Mutex
-	byName map[string]net.Conn
+	byName map[string]*conn
 }
 
 func newWatchers() *watchers {
@@ -188,7 +174,7 @@ func newWatchers() *watchers {
 
 // enter adds a stream. It replaces an earlier one of the same member, so that a
 // host that repeats requests does not use up the budget.
-func (w *watchers) enter(name string, conn net.Conn) bool {
+func (w *watchers) enter(name string, c *conn) bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	before := w.byName[name]
@@ -199,13 +185,13 @@ func (w *watchers) enter(name string, conn net.Conn) bool {
 		endHold(before)
 	}
 	if w.byName == nil {
-		w.byName = make(map[string]net.Conn)
+		w.byName = make(map[string]*conn)
 	}
-	w.byName[name] = conn
+	w.byName[name] = c
 	return true
 }
 
-func (w *watchers) leave(name string, conn net.Conn) {
+func (w *watchers) leave(name string, conn *conn) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if w.byName[name] == conn {
@@ -230,4 +216,4 @@ func (w *watchers) dismissPresent() {
 }
 
 // endHold lets hold say goodbye and close a stream.
-func endHold(conn net.Conn) { _ = conn.SetReadDeadline(time.Unix(1, 0)) }
+func endHold(conn *conn) { _ = conn.SetReadDeadline(longAgo) }

@@ -106,7 +106,8 @@ func TestNames(t *testing.T) {
 			t.Errorf("reason %d without a name", r)
 		}
 	}
-	if Restarted.String() != "restarted" || KindName(PingReq) != "ping-req" || KindName(0) != "Kind(0)" {
+	if Restarted.String() != "restarted" || KindName(PingReq) != "ping-req" || KindName(Visit) != "visit" ||
+		KindName(Looked) != "looked" || KindName(kinds+1) != "Kind(23)" || KindName(0) != "Kind(0)" {
 		t.Error("wrong names")
 	}
 }

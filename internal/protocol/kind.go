@@ -1,6 +1,6 @@
 package protocol
 
-import "strconv"
+import "github.com/swim-go/swim/wire"
 
 // The kinds of messages, as in [wire.Message]. 0 is not valid.
 //
@@ -70,13 +70,6 @@ const (
 // lower, since an ack does not say to which of the two it belongs.
 const FirstWatchSeq = 1 << 31
 
-var kindNames = [...]string{
-	Ping: "ping", PingReq: "ping-req", Ack: "ack", Nack: "nack", Gossip: "gossip", Sync: "sync", SyncReply: "sync-reply",
-	User: "user", Refusal: "refusal", Compare: "compare", Comparison: "comparison", Fetch: "fetch", Fetched: "fetched",
-	Receipt: "receipt", UserState: "user-state", UserStateReply: "user-state-reply", Visit: "visit",
-	Broadcast: "broadcast", Watch: "watch", Watched: "watched", Look: "look", Looked: "looked",
-}
-
 // ValidKind reports whether kind is one of the kinds above.
 func ValidKind(kind uint8) bool { return kind >= 1 && kind <= kinds }
 
@@ -87,9 +80,4 @@ func IsBroadcast(kind uint8) bool { return kind == Broadcast || kind == Fetch ||
 func IsWatch(kind uint8) bool { return kind >= Watch && kind <= Looked }
 
 // KindName returns the name of a kind for logs and tests.
-func KindName(kind uint8) string {
-	if ValidKind(kind) {
-		return kindNames[kind]
-	}
-	return "Kind(" + strconv.Itoa(int(kind)) + ")"
-}
+func KindName(kind uint8) string { return wire.KindName(kind) }

@@ -31,7 +31,10 @@ func (s *Sim) newLoad(from, to *Node) *load {
 		s.loads = append(s.loads, l)
 	}
 	l.from, l.to, l.stream, l.result = from, to, nil, noResult
-	l.path = core.Path{Addr: from.Addr, Identity: from.Name}
+	l.path = core.Path{Addr: from.Addr}
+	if from.identified {
+		l.path.Identity = from.Name
+	}
 	if s.Net.Translated {
 		l.path.Addr = from.source
 	}

@@ -20,14 +20,15 @@ type Node struct {
 	// Sent and Received count since the first start of the node.
 	Sent, Received Traffic
 
-	number   int32  // index in Sim.nodes
-	source   string // its address for others if the network translates
-	up       bool
-	vanished bool // its host is gone too
-	leaving  bool // Leave was called in this life
-	gracious bool // it has a PauseGrace, and is told of accepted streams
-	life     int
-	tickAt   time.Duration // of the earliest scheduled tick, or -1
+	number     int32  // index in Sim.nodes
+	source     string // its address for others if the network translates
+	up         bool
+	vanished   bool // its host is gone too
+	leaving    bool // Leave was called in this life
+	gracious   bool // it has a PauseGrace, and is told of accepted streams
+	identified bool // its transport verifies names
+	life       int
+	tickAt     time.Duration // of the earliest scheduled tick, or -1
 
 	stall     stall
 	stalledAt time.Duration

@@ -137,7 +137,7 @@ func (s *Sim) Start(name string) *Node {
 
 func (s *Sim) newMachine(n *Node) Machine {
 	cfg := s.config(n)
-	n.B, n.gracious = nil, cfg.PauseGrace > 0
+	n.B, n.gracious, n.identified = nil, cfg.PauseGrace > 0, cfg.Identified
 	if s.NewMachine != nil {
 		return s.NewMachine(cfg, s.now)
 	}

@@ -34,8 +34,6 @@ type Config struct {
 	// OneWay means that packets use the same connections as streams. Then a
 	// proxy before a living process looks like its end, and no FIN is proof.
 	OneWay bool
-	// Identified means that the transport verifies the names of senders.
-	Identified bool
 }
 
 // Machine decides which members a node watches, and whether those whose streams
@@ -272,7 +270,7 @@ const (
 func (m *Machine) Receive(now time.Duration, from core.Path, msg *wire.Message) {
 	m.begin(now)
 	sender, known := m.cfg.Members.Peer(msg.Sender.Name)
-	if protocol.CheckMessage(msg) != nil || m.cfg.Identified && from.Identity != "" && from.Identity != msg.Sender.Name || !known || !protocol.Live(sender.State) {
+	if protocol.CheckMessage(msg) != nil || !from.Allows(msg.Sender.Name) || !known || !protocol.Live(sender.State) {
 		return
 	}
 	switch msg.Kind {

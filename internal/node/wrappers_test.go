@@ -1,0 +1,353 @@
+package node_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"regexp"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
+
+	"github.com/swim-go/swim"
+	"github.com/swim-go/swim/interop"
+	"github.com/swim-go/swim/security"
+	"github.com/swim-go/swim/selector"
+	"github.com/swim-go/swim/transport"
+)
+
+// Wrappers with a named field, as many people write them.
+type (
+	forwarding  struct{ next swim.StreamTransport }
+	unwrapping  struct{ forwarding }
+	disclaiming struct{ forwarding }
+	heldSealer  struct {
+		nopSealer
+		next swim.Sealer
+	}
+)
+
+func (f forwarding) Addr() string                             { return f.next.Addr() }
+func (f forwarding) ReadPacket(p []byte) (int, string, error) { return f.next.ReadPacket(p) }
+func (f forwarding) WritePacket(p []byte, to string) error    { return f.next.WritePacket(p, to) }
+func (f forwarding) Close() error                             { return f.next.Close() }
+func (f forwarding) AcceptStream() (net.Conn, error)          { return f.next.AcceptStream() }
+func (f forwarding) DialStream(ctx context.Context, to string) (net.Conn, error) {
+	return f.next.DialStream(ctx, to)
+}
+
+type forwardingSealer struct{ next swim.Sealer }
+
+func (s forwardingSealer) Seal(dst, p, h []byte) ([]byte, error) { return s.next.Seal(dst, p, h) }
+func (s forwardingSealer) Open(dst, p, h []byte) ([]byte, error) { return s.next.Open(dst, p, h) }
+func (s forwardingSealer) Overhead() int                         { return s.next.Overhead() }
+
+func (u unwrapping) Unwrap() any { return u.next }
+func (disclaiming) Unwrap() any  { return nil }
+func (h heldSealer) Unwrap() any { return h.next }
+
+// Wrappers of TLS that read packets.
+type (
+	readsPackets struct{ *transport.TLS }
+	readsBoth    struct{ readsPackets }
+)
+
+func (r readsPackets) ReadPacket(p []byte) (int, string, error) { return r.TLS.ReadPacket(p) }
+func (r readsBoth) ReadPacketIdentity(p []byte) (int, string, string, error) {
+	return r.TLS.ReadPacketIdentity(p)
+}
+
+type statefulDelegate struct{ swim.DelegateFuncs }
+
+func (statefulDelegate) LocalState(bool) []byte               { return nil }
+func (statefulDelegate) MergeState(swim.Member, []byte, bool) {}
+
+func opened[T swim.Transport](t T, err error) T {
+	if err != nil {
+		panic(err)
+	}
+	return t
+}
+
+// warningsOf starts and closes a node, and returns its warnings.
+func warningsOf(t *testing.T, cfg swim.Config) string {
+	var out lines
+	cfg.Logger = hclog.New(&hclog.LoggerOptions{Output: &out})
+	if cfg.Transport == nil {
+		cfg.Bind = "127.0.0.1:0"
+	}
+	_ = start(t, cfg).Close()
+	for deadline := time.Now().Add(10 * time.Second); out.count("node closed") == 0 && time.Now().Before(deadline); {
+		time.Sleep(time.Millisecond)
+	}
+	return strings.Join(slices.DeleteFunc(out.text, func(line string) bool { return !strings.Contains(line, "[WARN]") }), "")
+}
+
+func TestStartNamesHiddenMethods(t *testing.T) {
+	type (
+		packets struct{ swim.Transport }
+		streams struct{ swim.StreamTransport }
+	)
+	const loopback = "127.0.0.1:0"
+	udp := func() *transport.UDP { return opened(transport.ListenUDP(loopback)) }
+	tcp := func() *transport.TCP { return opened(transport.ListenTCP(transport.TCPConfig{Bind: loopback})) }
+	tls := func() *transport.TLS { return newAuthority(t).listen("a") }
+	guest := func() *interop.Transport { return opened(interop.Listen(interop.Config{Bind: loopback})) }
+	sealer := security.NewSealer(security.NewKeyring(security.GenerateKey()))
+	zoned := &selector.Zoned{Zone: func(string) string { return "" }}
+	for name, test := range map[string]struct {
+		cfg  swim.Config
+		want string
+	}{
+		"defaults":             {swim.Config{Sealer: sealer}, ""},
+		"*UDP":                 {swim.Config{Transport: struct{ *transport.UDP }{udp()}}, ""},
+		"UDP without streams":  {swim.Config{Transport: packets{udp()}}, "DialStream"},
+		"TCP":                  {swim.Config{Transport: streams{tcp()}}, ""},
+		"TCP in a field":       {swim.Config{Transport: forwarding{tcp()}}, "Connecting FromAnyPort"},
+		"TCP with Unwrap":      {swim.Config{Transport: unwrapping{forwarding{tcp()}}}, ""},
+		"TCP that is not told": {swim.Config{Transport: disclaiming{forwarding{tcp()}}}, ""},
+		"bare TLS":             {swim.Config{Transport: tls()}, ""},
+		"*TLS":                 {swim.Config{Transport: struct{ *transport.TLS }{tls()}}, ""},
+		"TLS":                  {swim.Config{Transport: streams{tls()}}, "ReadPacketIdentity"},
+		"TLS, twice":           {swim.Config{Transport: &packets{streams{tls()}}}, "ReadPacketIdentity DialStream"},
+		"TLS in a field":       {swim.Config{Transport: forwarding{tls()}}, "ReadPacketIdentity Connecting FromAnyPort"},
+		"own ReadPacket":       {swim.Config{Transport: readsPackets{tls()}}, "ReadPacket"},
+		"ReadPacket, embedded": {swim.Config{Transport: &struct{ readsPackets }{readsPackets{tls()}}}, "ReadPacket"},
+		"both ways to read":    {swim.Config{Transport: readsBoth{readsPackets{tls()}}}, ""},
+		"interop":              {swim.Config{Transport: streams{guest()}}, ""},
+		"Sealer":               {swim.Config{Sealer: struct{ swim.Sealer }{sealer}}, "Plain"},
+		"*KeyedSealer":         {swim.Config{Sealer: struct{ *security.KeyedSealer }{sealer}}, ""},
+		"Sealer with Unwrap":   {swim.Config{Sealer: heldSealer{next: sealer}}, "Plain"},
+		"Sealer in a field":    {swim.Config{Sealer: forwardingSealer{next: sealer}}, "Plain Validate"},
+		"PingDelegate":         {swim.Config{Delegate: struct{ swim.Delegate }{pingedDelegate{}}}, "NotifyPing"},
+		"StateDelegate":        {swim.Config{Delegate: struct{ swim.Delegate }{statefulDelegate{}}}, "LocalState"},
+		"bare Zoned":           {swim.Config{Selector: zoned}, ""},
+		"Zoned":                {swim.Config{Selector: struct{ swim.MemberSelector }{zoned}}, "Neighbours"},
+		"RoundRobin":           {swim.Config{Selector: new(struct{ selector.RoundRobin })}, "Neighbours"},
+		"no neighbours":        {swim.Config{Selector: new(ownRing)}, ""},
+		"Random":               {swim.Config{Selector: new(struct{ selector.Random })}, ""},
+	} {
+		t.Run(name, func(t *testing.T) {
+			text := warningsOf(t, test.cfg)
+			var got []string
+			for _, m := range regexp.MustCompile(`method=(\w+)`).FindAllStringSubmatch(text, -1) {
+				got = append(got, m[1])
+			}
+			if strings.Join(got, " ") != test.want || strings.Count(text, "\n") != len(got) {
+				t.Errorf("want warnings of %q, got:\n%s", test.want, text)
+			}
+		})
+	}
+}
+
+func TestWrappedLayersAreValidated(t *testing.T) {
+	guest := opened(interop.Listen(interop.Config{Bind: "127.0.0.1:0"}))
+	defer guest.Close()
+	for name, test := range map[string]struct {
+		cfg   swim.Config
+		field string
+	}{
+		"Sealer":           {swim.Config{Sealer: struct{ swim.Sealer }{security.NewSealer(nil)}}, "Sealer"},
+		"Unwrap":           {swim.Config{Sealer: heldSealer{next: security.NewSealer(nil)}}, "Sealer"},
+		"Selector":         {swim.Config{Selector: struct{ swim.MemberSelector }{new(selector.Zoned)}}, "Selector"},
+		"guest":            {swim.Config{Transport: struct{ swim.StreamTransport }{guest}, Cluster: "c"}, "Cluster"},
+		"guest, no stream": {swim.Config{Transport: struct{ swim.Transport }{guest}}, "Transport"},
+	} {
+		if err, _ := errors.AsType[*swim.ConfigError](test.cfg.Validate()); err == nil || err.Field != test.field {
+			t.Errorf("%s: got %v, want an error of %s", name, err, test.field)
+		}
+	}
+}
+
+func TestWrappedGuestJoins(t *testing.T) {
+	listen := func() *interop.Transport { return opened(interop.Listen(interop.Config{Bind: "127.0.0.1:0"})) }
+	a := start(t, swim.Config{Name: "a", Transport: listen()})
+	for name, wrapped := range map[string]swim.Transport{
+		"embedded": struct{ swim.StreamTransport }{listen()},
+		"Unwrap":   unwrapping{forwarding{listen()}},
+	} {
+		if err := start(t, swim.Config{Name: name, Transport: wrapped}).Join(t.Context(), a.Local().Addr); err != nil {
+			t.Errorf("%s: %v", name, err)
+		}
+	}
+}
+
+// identifying has the names in the packets of a TLS, and other streams.
+type identifying struct {
+	restreamed
+	packets swim.IdentifyingTransport
+}
+
+func (i identifying) ReadPacketIdentity(p []byte) (int, string, string, error) {
+	return i.packets.ReadPacketIdentity(p)
+}
+
+func TestWrappedTLSChecksNames(t *testing.T) {
+	ca := newAuthority(t)
+	embed := func(c net.Conn) net.Conn { return struct{ net.Conn }{c} }
+	for name, wrap := range map[string]func(*transport.TLS) swim.Transport{
+		"embedded":        func(s *transport.TLS) swim.Transport { return struct{ swim.StreamTransport }{s} },
+		"named field":     func(s *transport.TLS) swim.Transport { return forwarding{s} },
+		"wrapped streams": func(s *transport.TLS) swim.Transport { return identifying{restreamed{s, embed}, s} },
+		"all wrapped":     func(s *transport.TLS) swim.Transport { return restreamed{s, embed} },
+	} {
+		t.Run(name, func(t *testing.T) {
+			ann := start(t, swim.Config{Name: "ann", Transport: wrap(ca.listen("ann"))})
+			bob := start(t, swim.Config{Name: "bob", Transport: ca.listen("carol")})
+			if err := bob.Join(t.Context(), ann.Local().Addr); err == nil || len(ann.Members()) != 1 {
+				t.Errorf("bob joined with the certificate of carol: %v", err)
+			}
+			dan := start(t, swim.Config{Name: "dan", Transport: wrap(ca.listen("dan"))})
+			if err := dan.Join(t.Context(), ann.Local().Addr); err != nil {
+				t.Error(err)
+			}
+			if err := ann.Join(t.Context(), bob.Local().Addr); err == nil || !strings.Contains(err.Error(), "another name") {
+				t.Errorf("ann joined bob, which has the certificate of carol: %v", err)
+			}
+		})
+	}
+}
+
+// A stream that cannot tell a name is the cause, and not the certificate.
+func TestHiddenPeerIdentityIsExplained(t *testing.T) {
+	bubble(t, func(t *testing.T, n network) {
+		out := n.startLogged(packetsIdentified{n.listen("from a")})
+		b := n.start("unused too", func(c *swim.Config) { c.Name, c.Transport = "b", identified{n.listen("from b")} })
+		c := n.start("unused again", func(c *swim.Config) { c.Name, c.Transport = "c", packetsIdentified{n.listen("from c")} })
+		if err := b.Join(t.Context(), "from a"); err == nil {
+			t.Error("b joined")
+		}
+		if n.pass(time.Second); out.count("PeerIdentity") != 1 {
+			t.Errorf("the log of a: %q", out.text)
+		}
+		if err := c.Join(t.Context(), "from b"); err == nil || !strings.Contains(err.Error(), "PeerIdentity") {
+			t.Errorf("Join: %v", err)
+		}
+	})
+}
+
+func TestUncheckedPacketsAreLogged(t *testing.T) {
+	bubble(t, func(t *testing.T, n network) {
+		out := n.startLogged(disclaiming{forwarding{identified{n.listen("from a")}}})
+		n.join(n.start("unused too", func(c *swim.Config) { c.Name, c.Transport = "b", identified{n.listen("from b")} }), "from a")
+		if n.pass(time.Minute); out.count("ReadPacketIdentity") != 1 {
+			t.Errorf("the log of a: %q", out.text)
+		}
+	})
+}
+
+// restartingProxy carries the packets and streams to node-1.
+type restartingProxy struct {
+	down  atomic.Bool
+	conns sync.Map
+}
+
+type behindProxy struct {
+	*transport.Memory
+	p *restartingProxy
+}
+
+func (x behindProxy) WritePacket(p []byte, to string) error {
+	if to == "node-1" && x.p.down.Load() {
+		return nil
+	}
+	return x.Memory.WritePacket(p, to)
+}
+
+func (x behindProxy) DialStream(ctx context.Context, to string) (net.Conn, error) {
+	if to == "node-1" && x.p.down.Load() {
+		return nil, syscall.ECONNREFUSED
+	}
+	return x.Memory.DialStream(ctx, to)
+}
+
+func (x behindProxy) AcceptStream() (net.Conn, error) {
+	c, err := x.Memory.AcceptStream()
+	if err == nil && x.Addr() == "node-1" {
+		x.p.conns.Store(c, nil)
+	}
+	return c, err
+}
+
+type (
+	connecting struct{ behindProxy }
+	likeTCP    struct{ connecting }
+	onePort    struct{ *transport.Memory }
+)
+
+func (connecting) Connecting(string) bool { return false }
+func (likeTCP) FromAnyPort() bool         { return true }
+func (onePort) FromAnyPort() bool         { return false }
+
+func TestProxyRestartFailsNoMember(t *testing.T) {
+	for name, wrap := range map[string]func(behindProxy) swim.Transport{
+		"like TCP":   func(p behindProxy) swim.Transport { return likeTCP{connecting{p}} },
+		"embedded":   func(p behindProxy) swim.Transport { return struct{ swim.StreamTransport }{likeTCP{connecting{p}}} },
+		"Unwrap":     func(p behindProxy) swim.Transport { return unwrapping{forwarding{likeTCP{connecting{p}}}} },
+		"Connecting": func(p behindProxy) swim.Transport { return connecting{p} },
+	} {
+		t.Run(name, func(t *testing.T) {
+			bubble(t, func(t *testing.T, _ network) {
+				p := new(restartingProxy)
+				c := wrappedCluster(t, 5, func(m *transport.Memory) swim.Transport { return wrap(behindProxy{m, p}) })
+				p.down.Store(true)
+				for conn := range p.conns.Range {
+					_ = conn.(net.Conn).Close()
+				}
+				time.Sleep(300 * time.Millisecond)
+				p.down.Store(false)
+				time.Sleep(20 * time.Second)
+				if got := c.Nodes[0].Stats().Changes[swim.EventFailed]; got != 0 {
+					t.Errorf("%d failures of a living member", got)
+				}
+				if took := timeToKnow(c, c.Kill, 3); took > 5*time.Second {
+					t.Errorf("a kill was known after %v", took)
+				}
+			})
+		})
+	}
+}
+
+func TestFromAnyPortFalseKeepsFastDetection(t *testing.T) {
+	bubble(t, func(t *testing.T, _ network) {
+		c := wrappedCluster(t, 6, func(m *transport.Memory) swim.Transport { return onePort{m} })
+		if took := timeToKnow(c, c.Kill, 3); took > 500*time.Millisecond {
+			t.Errorf("a kill was known after %v, want at most 500ms", took)
+		}
+	})
+}
+
+// rejectingSealer rejects all messages for one reason.
+type rejectingSealer struct {
+	nopSealer
+	reason error
+}
+
+func (s rejectingSealer) Open(_, _, _ []byte) ([]byte, error) {
+	return nil, fmt.Errorf("hardware: %w", s.reason)
+}
+
+func TestOwnSealerCanNameItsReasons(t *testing.T) {
+	for reason, count := range map[error]func(swim.Drops) uint64{
+		security.ErrUnknownKey:     func(d swim.Drops) uint64 { return d.UnknownKey },
+		security.ErrForged:         func(d swim.Drops) uint64 { return d.Forged },
+		security.ErrReplayed:       func(d swim.Drops) uint64 { return d.Replayed },
+		security.ErrClockSkew:      func(d swim.Drops) uint64 { return d.ClockSkew },
+		security.ErrTooManySenders: func(d swim.Drops) uint64 { return d.TooManySenders },
+	} {
+		bubble(t, func(t *testing.T, n network) {
+			a := n.start("a", func(c *swim.Config) { c.Sealer = rejectingSealer{reason: reason} })
+			err := n.start("b", func(c *swim.Config) { c.Sealer = nopSealer{} }).Join(t.Context(), "a")
+			if d := a.Stats().Drops; err == nil || count(d) == 0 || d.Unopened != 0 {
+				t.Errorf("%v: Join returned %v, and the drops are %+v", reason, err, d)
+			}
+		})
+	}
+}

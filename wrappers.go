@@ -1,0 +1,111 @@
+package swim
+
+import (
+	"reflect"
+
+	"github.com/swim-go/swim/internal/guest"
+	"github.com/swim-go/swim/internal/node"
+	"github.com/swim-go/swim/internal/unwrap"
+	"github.com/swim-go/swim/selector"
+)
+
+// A wrapper hides the optional methods of the layer in it. It inherits those
+// that state a fact, and Start warns of all others. An error would break
+// programs that run.
+
+// The optional methods without a public interface.
+type (
+	validator       interface{ Validate() error }
+	anyPorter       interface{ FromAnyPort() bool }
+	stager          interface{ Plain() (accept, send bool) }
+	neighbourProber interface{ Neighbours() bool }
+	neighbourTeller interface{ NeighbourGossip() bool }
+)
+
+const (
+	passOn     = "give the wrapper that method, or embed a type that has it"
+	sayWrapped = "give the wrapper a method Unwrap() any that returns the layer in it, or nil if it wraps none"
+)
+
+// hidden returns the optional methods that have no effect because of a wrapper.
+func (c *Config) hidden(t Transport) (all []node.Hidden) {
+	note := func(hidden bool, layer, method, effect, remedy string) {
+		if hidden {
+			all = append(all, node.Hidden{Layer: layer, Method: method, Effect: effect, Remedy: remedy})
+		}
+	}
+	if !node.IsGuest(t) { // its sockets are no wrapped layer
+		note(hides[IdentifyingTransport](t), "Transport", "ReadPacketIdentity", "the names in packets are not checked", passOn)
+		note(hides[StreamTransport](t), "Transport", "DialStream",
+			"a crash takes seconds to detect, and payloads have to fit into a packet", passOn)
+		note(loses[ConnectingTransport](t), "Transport", "Connecting", "the restart of a proxy can fail a living member", sayWrapped)
+		note(loses[anyPorter](t), "Transport", "FromAnyPort", "members get the rate limits of unknown sources", sayWrapped)
+		note(loses[guest.Transport](t), "Transport", "Meet", "the node cannot join a cluster of memberlist", sayWrapped)
+	}
+	note(bypassesReadPacket(t), "Transport", "ReadPacket", "it is never called, since an embedded type has ReadPacketIdentity",
+		"give the wrapper a method ReadPacketIdentity too")
+	note(hides[stager](c.Sealer), "Sealer", "Plain", "stages have no effect, and only sealed packets pass", passOn)
+	note(hides[StateDelegate](c.Delegate), "Delegate", "LocalState", "no state is exchanged", passOn)
+	note(hides[PingDelegate](c.Delegate), "Delegate", "NotifyPing", "it is never called", passOn)
+	note(losesNeighbours(c.Selector), "Selector", "Neighbours", "the slowest detections take half as long again",
+		"give the wrapper a method Neighbours() bool that returns true, or false if it has to choose each probe")
+	const unchecked = "its settings are not checked"
+	note(loses[validator](t), "Transport", "Validate", unchecked, sayWrapped)
+	note(loses[validator](c.Codec), "Codec", "Validate", unchecked, sayWrapped)
+	note(loses[validator](c.Selector), "Selector", "Validate", unchecked, sayWrapped)
+	note(loses[validator](c.Disseminator), "Disseminator", "Validate", unchecked, sayWrapped)
+	note(loses[validator](c.Sealer), "Sealer", "Validate", unchecked, sayWrapped)
+	return all
+}
+
+// hides reports whether a layer has a T in it, but is none.
+func hides[T, L any](layer L) bool {
+	_, is := any(layer).(T)
+	return !is && unwrap.Holds[T](layer)
+}
+
+// loses reports whether a layer has a T in it, but not where it would inherit
+// from it.
+func loses[T, L any](layer L) bool {
+	_, inherits := unwrap.Find[T](layer)
+	return !inherits && unwrap.Holds[T](layer)
+}
+
+// bypassesReadPacket reports whether the node would read packets past a wrapper
+// that has a ReadPacket of its own.
+func bypassesReadPacket(t Transport) bool {
+	for l := range unwrap.Chain(t) {
+		_, identifies := l.(IdentifyingTransport)
+		switch {
+		case !identifies, unwrap.Declares(l, func(t reflect.Type) (reflect.Method, bool) { return t.MethodByName("ReadPacketIdentity") }):
+			return false
+		case unwrap.Declares(l, func(t reflect.Type) (reflect.Method, bool) { return t.MethodByName("ReadPacket") }):
+			return true
+		}
+	}
+	return false
+}
+
+// neighbours reports whether probes and news go to the neighbour on the ring.
+// Our selectors have no methods that say so: a type that embeds one would get
+// them, and may rely on choosing each member.
+func neighbours(s MemberSelector) (probes, news bool) {
+	switch s.(type) {
+	case *selector.RoundRobin:
+		return true, true
+	case *selector.Zoned: // the ring would cross zones
+		return true, false
+	}
+	p, hasProbes := unwrap.Find[neighbourProber](s)
+	g, hasNews := unwrap.Find[neighbourTeller](s)
+	return hasProbes && p.Neighbours(), hasNews && g.NeighbourGossip()
+}
+
+// losesNeighbours reports whether s wraps a selector with neighbours, and does
+// not say whether it wants them.
+func losesNeighbours(s MemberSelector) bool {
+	_, says := unwrap.Find[neighbourProber](s)
+	has, _ := neighbours(s)
+	return !says && !has &&
+		(unwrap.Holds[*selector.RoundRobin](s) || unwrap.Holds[*selector.Zoned](s) || unwrap.Holds[neighbourProber](s))
+}

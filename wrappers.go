@@ -47,7 +47,7 @@ func (c *Config) hidden(t Transport) (all []node.Hidden) {
 	note(hides[stager](c.Sealer), "Sealer", "Plain", "stages have no effect, and only sealed packets pass", passOn)
 	note(hides[StateDelegate](c.Delegate), "Delegate", "LocalState", "no state is exchanged", passOn)
 	note(hides[PingDelegate](c.Delegate), "Delegate", "NotifyPing", "it is never called", passOn)
-	note(losesNeighbours(c.Selector), "Selector", "Neighbours", "the slowest detections take half as long again",
+	note(losesNeighbours(c.Selector), "Selector", "Neighbours", "a member can wait many intervals for a probe",
 		"give the wrapper a method Neighbours() bool that returns true, or false if it has to choose each probe")
 	const unchecked = "its settings are not checked"
 	note(loses[validator](t), "Transport", "Validate", unchecked, sayWrapped)

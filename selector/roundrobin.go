@@ -7,9 +7,13 @@ import (
 )
 
 // RoundRobin returns all members in random order, then all again in another
-// order (SWIM section 4.3). Each member is probed within 2n-1 probes after its
-// last probe or after it joined, where n is the maximum number of members in
-// that time. On average, it waits for n probes, as with [Random].
+// order (SWIM section 4.3). Next returns each member within 2n-1 calls after
+// its last turn or after it joined, where n is the maximum number of members in
+// that time. On average, it waits for n calls, as with [Random].
+//
+// A node sends every second probe to its neighbour on a ring instead. So it
+// probes each member within 4n-2 probes, and each member gets a probe of some
+// node every two intervals.
 //
 // The zero value is ready to use.
 type RoundRobin struct {

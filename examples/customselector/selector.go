@@ -29,6 +29,9 @@ func newZoned(zone string) *zoned {
 	return &zoned{zone: zone, zones: make(map[wire.Ref]string)}
 }
 
+// Neighbours keeps the probes on a ring that a bare RoundRobin gets.
+func (z *zoned) Neighbours() bool { return true }
+
 // Add is also called when the metadata of a member changes, and so its zone.
 func (z *zoned) Add(ref wire.Ref, m wire.Member, rng *rand.Rand) {
 	z.zones[ref] = tags.Get(m.Meta, "zone")

@@ -1,4 +1,6 @@
-// Package codec encodes messages. [Msgpack] is the default codec.
+// Package codec encodes messages. [Msgpack] is the default codec. Package
+// [github.com/swim-go/swim/codec/gomsgpack] has one for the same format that is
+// built on hashicorp/go-msgpack.
 //
 // # Format
 //
@@ -18,9 +20,11 @@
 //	             size uint32, payload bin]
 //
 // Each value has its shortest form, and the fields of a message or an update end
-// with the last one that is not zero. So a message has only one encoding. Every
-// MessagePack library that maps structs to arrays reads it, and Decode reads what
-// such a library writes.
+// with the last one that is not zero. So a message has only one encoding. Any
+// MessagePack library can parse it. One that maps arrays to structs has to accept
+// arrays that are shorter or longer than the struct: hashicorp/go-msgpack does,
+// but not all do. Decode also reads arrays with all fields, as such libraries
+// write them.
 //
 // # Versions
 //

@@ -3,10 +3,12 @@ package codec_test
 import (
 	"strconv"
 	"testing"
+	"time"
 
 	"github.com/hashicorp/go-msgpack/v2/codec"
 
 	swim "github.com/swim-go/swim/codec"
+	"github.com/swim-go/swim/codec/gomsgpack"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/wire"
 )
@@ -76,6 +78,51 @@ func BenchmarkDecode(b *testing.B) {
 				}
 			}
 		})
+	}
+}
+
+// BenchmarkCodecs encodes and decodes a message with each of the two codecs. They
+// take turns, so that the load of the machine has little effect on the ratio.
+func BenchmarkCodecs(b *testing.B) {
+	for _, updates := range []int{0, 8, 5000} {
+		m := &wire.Message{Kind: protocol.Ping, Seq: 70000, Sender: alice, Target: "bob", Updates: claims(updates)}
+		b.Run("updates-"+strconv.Itoa(updates), func(b *testing.B) {
+			byHand := roundTrip(b, swim.Msgpack{}.Append, swim.Msgpack{}.Decode, m)
+			library := roundTrip(b, gomsgpack.Codec{}.Append, gomsgpack.Codec{}.Decode, m)
+			batch := 1 + 1000/(1+updates) // long enough for the clock
+			var spent [2]time.Duration
+			for b.Loop() {
+				for i, f := range []func(){byHand, library} {
+					began := time.Now()
+					for range batch {
+						f()
+					}
+					spent[i] += time.Since(began)
+				}
+			}
+			b.ReportMetric(0, "ns/op")
+			b.ReportMetric(float64(spent[0])/float64(b.N*batch), "Msgpack-ns")
+			b.ReportMetric(float64(spent[1])/float64(b.N*batch), "gomsgpack-ns")
+			b.ReportMetric(float64(spent[1])/float64(spent[0]), "ratio")
+			b.ReportMetric(testing.AllocsPerRun(10, byHand), "Msgpack-allocs")
+			b.ReportMetric(testing.AllocsPerRun(10, library), "gomsgpack-allocs")
+		})
+	}
+}
+
+// roundTrip returns a function that encodes and decodes m, and reuses its memory
+// as a node does.
+func roundTrip(b *testing.B, encode func([]byte, *wire.Message) ([]byte, error), decode func(*wire.Message, []byte) error, m *wire.Message) func() {
+	var data []byte
+	var got wire.Message
+	return func() {
+		var err error
+		if data, err = encode(data[:0], m); err == nil {
+			err = decode(&got, data)
+		}
+		if err != nil {
+			b.Fatal(err)
+		}
 	}
 }
 

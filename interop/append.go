@@ -94,24 +94,13 @@ func appendAccusation(b []byte, kind byte, node string, incarnation uint32, from
 	return appendBytes(appendBytes(b, "Node"), node)
 }
 
-// appendDescription appends the fields that alive messages and the rows of a
-// push/pull have in common, which names the member by nameField.
-func appendDescription(b []byte, nameField, name, meta string, incarnation uint32, at place) []byte {
+func appendAlive(b []byte, name, meta string, incarnation uint32, at place, versions string) []byte {
+	b = appendFields(append(b, typeAlive), 6)
 	b = appendBytes(appendBytes(b, "Addr"), at.ip)
 	b = appendNumber(appendBytes(b, "Incarnation"), incarnation)
 	b = appendOptional(appendBytes(b, "Meta"), meta)
-	b = appendBytes(appendBytes(b, nameField), name)
-	return appendNumber(appendBytes(b, "Port"), uint32(at.port))
-}
-
-func appendAlive(b []byte, name, meta string, incarnation uint32, at place, versions string) []byte {
-	b = appendDescription(appendFields(append(b, typeAlive), 6), "Node", name, meta, incarnation, at)
-	return appendBytes(appendBytes(b, "Vsn"), versions)
-}
-
-func appendRow(b []byte, name, meta string, incarnation uint32, at place, state uint32, versions string) []byte {
-	b = appendDescription(appendFields(b, 7), "Name", name, meta, incarnation, at)
-	b = appendNumber(appendBytes(b, "State"), state)
+	b = appendBytes(appendBytes(b, "Node"), name)
+	b = appendNumber(appendBytes(b, "Port"), uint32(at.port))
 	return appendBytes(appendBytes(b, "Vsn"), versions)
 }
 
@@ -119,19 +108,4 @@ func appendCompressed(b, packed []byte) []byte {
 	b = appendFields(append(b, typeCompressed), 2)
 	b = appendNumber(appendBytes(b, "Algo"), 0)
 	return appendBytes(appendBytes(b, "Buf"), packed)
-}
-
-// appendPushPull appends the header of a push/pull. The rows and the state of
-// the user follow.
-func appendPushPull(b []byte, rows, stateBytes int, join bool) []byte {
-	b = appendFields(append(b, typePushPull), 3)
-	b = appendFlag(appendBytes(b, "Join"), join)
-	b = appendNumber(appendBytes(b, "Nodes"), uint32(rows))
-	return appendNumber(appendBytes(b, "UserStateLen"), uint32(stateBytes))
-}
-
-// appendUserMessage appends a message of a user as it is sent over streams.
-func appendUserMessage(b, payload []byte) []byte {
-	b = appendBytes(appendFields(append(b, typeUser), 1), "UserMsgLen")
-	return append(appendNumber(b, uint32(len(payload))), payload...)
 }

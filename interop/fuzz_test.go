@@ -88,7 +88,7 @@ func FuzzStream(f *testing.F) {
 			all, err = u.readTable(in)
 			return kind, all, nil, err == nil
 		}
-		message = in.next(in.record().messageBytes)
+		message = in.userMessage()
 		return kind, all, message, in.err == nil
 	}
 	f.Fuzz(func(t *testing.T, data []byte) {

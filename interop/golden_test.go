@@ -66,16 +66,6 @@ var goldens = []struct {
 		appendAccusation(nil, typeDead, "c", 1, "b"),
 		record{node: "c", incarnation: 1, from: "b"},
 	},
-	{
-		"push/pull", "0683 a44a6f696e c3 a54e6f646573 01 ac5573657253746174654c656e 07",
-		appendPushPull(nil, 1, 7, true),
-		record{join: true, rows: 1, stateBytes: 7},
-	},
-	{
-		"user message", "0881 aa557365724d73674c656e 00",
-		appendUserMessage(nil, nil),
-		record{},
-	},
 }
 
 func TestGoldenMessages(t *testing.T) {
@@ -99,5 +89,24 @@ func TestGoldenRow(t *testing.T) {
 	in := input{data: want}
 	if r := in.record(); in.err != nil || r.node != "b" || string(r.meta) != "meta-b" || r.incarnation != 1 {
 		t.Errorf("decoded %+v, %v", r, in.err)
+	}
+}
+
+func TestGoldenHeaders(t *testing.T) {
+	want := unhex(t, "0683 a44a6f696e c3 a54e6f646573 01 ac5573657253746174654c656e 07")
+	if got := appendPushPull(nil, 1, 7, true); !bytes.Equal(got, want) {
+		t.Errorf("push/pull: we send\n%x, memberlist\n%x", got, want)
+	}
+	in := input{data: want, at: 1}
+	if rows, state, join := in.pushPull(); in.err != nil || in.at != len(want) || rows != 1 || state != 7 || !join {
+		t.Errorf("push/pull: decoded %d, %d, %v (%v, %d of %d bytes)", rows, state, join, in.err, in.at, len(want))
+	}
+	want = unhex(t, "0881 aa557365724d73674c656e 00")
+	if got := appendUserMessage(nil, nil); !bytes.Equal(got, want) {
+		t.Errorf("user message: we send\n%x, memberlist\n%x", got, want)
+	}
+	in = input{data: want, at: 1}
+	if got := in.userMessage(); in.err != nil || in.at != len(want) || len(got) != 0 {
+		t.Errorf("user message: decoded %q (%v, %d of %d bytes)", got, in.err, in.at, len(want))
 	}
 }

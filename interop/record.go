@@ -32,8 +32,8 @@ const (
 	stateLeft
 )
 
-// record has the fields of all messages, as each of them is a map with some of
-// these. Missing ones are zero.
+// record has the fields of rows and of all messages that occur in packets, as
+// each of them is a map with some of these. Missing ones are zero.
 type record struct {
 	seq        uint32
 	node, from string // Name in a push/pull is Node elsewhere
@@ -50,13 +50,9 @@ type record struct {
 	sourceAddr []byte
 	sourcePort uint16
 	target     []byte // the address, with port, of an indirect ping
-	nack, join bool
+	nack       bool
 	swim       bool   // see markField
 	quiet      uint32 // its value
-
-	rows, stateBytes uint64 // that follow the header of a push/pull
-	messageBytes     uint64 // that follow the header of a user message
-	problem          string
 
 	algorithm  uint64
 	compressed []byte
@@ -97,18 +93,8 @@ func (in *input) record() (r record) {
 			r.target = in.bytes()
 		case "Nack":
 			r.nack = in.flag()
-		case "Join":
-			r.join = in.flag()
 		case markField:
 			r.swim, r.quiet = true, uint32(in.number(math.MaxUint32))
-		case "Nodes":
-			r.rows = in.number(maxRows)
-		case "UserStateLen":
-			r.stateBytes = in.number(maxStateBytes)
-		case "UserMsgLen":
-			r.messageBytes = in.number(maxStateBytes)
-		case "Error":
-			r.problem = string(in.bytes())
 		case "Algo":
 			r.algorithm = in.number(math.MaxUint8)
 		case "Buf":

@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/binary"
 	"errors"
-	"fmt"
 	"io"
 	"net"
 	"slices"
@@ -222,7 +221,7 @@ func (d *dialled) receive() (*wire.Message, error) {
 		}
 		return m, nil
 	case kind == typeError:
-		return nil, fmt.Errorf("swim: the member reports: %.200q", in.record().problem)
+		return nil, in.reportedError()
 	}
 	return nil, errMalformed
 }
@@ -275,7 +274,7 @@ func (a *accepted) receive() (*wire.Message, error) {
 		a.sender = m.Sender.Name
 		return m, nil
 	case typeUser:
-		payload := in.next(in.record().messageBytes)
+		payload := in.userMessage()
 		if in.err != nil {
 			return nil, in.err
 		}

@@ -26,9 +26,9 @@ const presizedRows = 256
 
 // readTable reads a push/pull after its type.
 func (t *Transport) readTable(in *input) (table, error) {
-	head := in.record()
-	all := table{join: head.join, rows: make([]row, 0, min(head.rows, presizedRows))}
-	for range head.rows {
+	rows, stateBytes, join := in.pushPull()
+	all := table{join: join, rows: make([]row, 0, min(rows, presizedRows))}
+	for range rows {
 		r := in.record()
 		if in.err != nil {
 			break
@@ -39,7 +39,7 @@ func (t *Transport) readTable(in *input) (table, error) {
 			all.rows = append(all.rows, row{m, r.swim})
 		}
 	}
-	all.state = in.next(head.stateBytes)
+	all.state = in.next(stateBytes)
 	return all, in.err
 }
 

@@ -23,7 +23,7 @@ const (
 // memberlist has no such message.
 func (t *Transport) WritePacket(p []byte, to string) error {
 	var m wire.Message
-	if err := t.open(&m, p); err != nil {
+	if err := cmp.Or(t.met(), t.open(&m, p)); err != nil {
 		return err
 	}
 	c := t.compound(to)

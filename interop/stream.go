@@ -124,6 +124,9 @@ func (s *stream) Read(p []byte) (int, error) {
 
 // DialStream opens a stream for one request of the node.
 func (t *Transport) DialStream(ctx context.Context, to string) (net.Conn, error) {
+	if err := t.met(); err != nil {
+		return nil, err
+	}
 	socket, err := t.sockets.DialStream(ctx, to)
 	if err != nil {
 		return nil, err
@@ -230,6 +233,10 @@ func (d *dialled) receive() (*wire.Message, error) {
 func (t *Transport) AcceptStream() (net.Conn, error) {
 	socket, err := t.sockets.AcceptStream()
 	if err != nil {
+		return nil, err
+	}
+	if err := t.met(); err != nil {
+		_ = socket.Close()
 		return nil, err
 	}
 	conn := &metered{Conn: socket, all: &t.streamBytes}

@@ -118,7 +118,7 @@ func (t *Transport) ReadPacket(p []byte) (n int, from string, err error) {
 	defer t.reading.Unlock()
 	for len(t.waiting) == 0 {
 		packet, from, err := t.nextPacket()
-		if err != nil {
+		if err = cmp.Or(err, t.met()); err != nil {
 			return 0, "", err
 		}
 		t.waiting = t.waiting[:0]

@@ -59,6 +59,9 @@ type Transport interface {
 	// Pace returns the pace of the other members, which this node has to keep
 	// while one of them is no swim node.
 	Pace() Pace
+	// TrustsNetwork reports whether packets are accepted without a key or a
+	// certificate.
+	TrustsNetwork() bool
 	// Foreign reports whether a live member is no swim node, as far as is known.
 	Foreign(m *wire.Member) bool
 	// Quiet returns the time since any swim node knew of a live member that is

@@ -22,7 +22,11 @@ func (n *Node) warnIfExposed(addr string) {
 		}
 	}
 	n.warned = true
-	n.log.warn("no Sealer: every packet from the network is trusted", "addr", addr)
+	remedy := "set Config.Sealer, or use TLS"
+	if n.layers.guest != nil {
+		remedy = "give the cluster a key, and accept no plain packets"
+	}
+	n.log.warn("no Sealer: every packet from the network is trusted", "addr", addr, "remedy", remedy)
 }
 
 // isLocal reports whether addr is known to be reached from this host only. A

@@ -10,6 +10,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/swim-go/swim"
+	"github.com/swim-go/swim/interop"
 	"github.com/swim-go/swim/transport"
 )
 
@@ -192,5 +193,25 @@ func TestOpenNodeWarnsOverSockets(t *testing.T) {
 		if got := out.count("no Sealer"); got != 1 {
 			t.Errorf("%s: warned %d times", name, got)
 		}
+	}
+}
+
+func TestOpenGuestWarns(t *testing.T) {
+	key := [][]byte{make([]byte, 16)}
+	for name, test := range map[string]struct {
+		cfg  interop.Config
+		want int
+	}{
+		"no keys":     {interop.Config{}, 1},
+		"keys":        {interop.Config{Keys: key}, 0},
+		"AcceptPlain": {interop.Config{Keys: key, AcceptPlain: true}, 1},
+	} {
+		bubble(t, func(t *testing.T, n network) {
+			test.cfg.Sockets = n.listen("192.0.2.1:7946")
+			out := n.startLogged(opened(interop.Listen(test.cfg)))
+			if n.pass(time.Second); out.count("no Sealer") != test.want {
+				t.Errorf("%s: warned %d times, want %d", name, out.count("no Sealer"), test.want)
+			}
+		})
 	}
 }

@@ -179,6 +179,37 @@ func TestWrappedGuestJoins(t *testing.T) {
 	}
 }
 
+// Messages of memberlist do not name their senders, so the names in the
+// certificates of its sockets cannot be checked.
+func TestGuestOverTLS(t *testing.T) {
+	ca := newAuthority(t)
+	guest := func(name string) *swim.Node {
+		return start(t, swim.Config{Name: name, Transport: opened(interop.Listen(interop.Config{Sockets: ca.listen("shared")}))})
+	}
+	a, b := guest("a"), guest("b")
+	if err := b.Join(t.Context(), a.Local().Addr); err != nil {
+		t.Error(err)
+	}
+}
+
+// The node cannot find a guest's transport in a named field. Neither side of a
+// join may panic.
+func TestHiddenGuestIsExplained(t *testing.T) {
+	bubble(t, func(t *testing.T, n network) {
+		listen := func(addr string) *interop.Transport {
+			return opened(interop.Listen(interop.Config{Sockets: n.listen(addr)}))
+		}
+		a := n.start("a", func(c *swim.Config) { c.Transport = listen("127.0.0.1:1") })
+		b := n.start("b", func(c *swim.Config) { c.Transport = forwarding{listen("127.0.0.1:2")} })
+		if err := b.Join(t.Context(), "127.0.0.1:1"); err == nil || !strings.Contains(err.Error(), "Unwrap") {
+			t.Errorf("Join: %v", err)
+		}
+		if err := a.Join(t.Context(), "127.0.0.1:2"); err == nil {
+			t.Error("a joined")
+		}
+	})
+}
+
 // identifying has the names in the packets of a TLS, and other streams.
 type identifying struct {
 	restreamed

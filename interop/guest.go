@@ -1,0 +1,31 @@
+package interop
+
+import (
+	"errors"
+
+	"github.com/swim-go/swim/internal/unwrap"
+)
+
+// errUnmet reports a node that has not called Meet.
+var errUnmet = errors.New("swim: a wrapper hides the interop.Transport from its node; " +
+	"embed it, or give the wrapper a method Unwrap() any that returns it")
+
+// met returns errUnmet if the transport has no node.
+func (t *Transport) met() error {
+	if t.host.Member == nil {
+		return errUnmet
+	}
+	return nil
+}
+
+// TrustsNetwork is called by the node.
+func (t *Transport) TrustsNetwork() bool {
+	_, certified := unwrap.Find[interface {
+		ReadPacketIdentity([]byte) (int, string, string, error)
+	}](t.sockets)
+	return !certified && (len(*t.keys.Load()) == 0 || t.cfg.AcceptPlain)
+}
+
+// Unwrap hides the socket from the node, which would compare the name in its
+// certificate with messages that name no sender.
+func (*stream) Unwrap() any { return nil }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/swim-go/swim"
 	"github.com/swim-go/swim/codec"
+	"github.com/swim-go/swim/internal/effort"
 	"github.com/swim-go/swim/swimtest"
 	"github.com/swim-go/swim/wire"
 )
@@ -18,6 +19,7 @@ import (
 var wrapper = snappyCodec{codec.Msgpack{}}
 
 func TestContract(t *testing.T) {
+	effort.Long(t)
 	swimtest.TestCodec(t, func() swim.Codec { return wrapper })
 }
 

@@ -22,7 +22,7 @@ type lobby struct {
 
 // newcomer is a connection in the lobby.
 type newcomer struct {
-	raw           *net.TCPConn
+	raw           net.Conn
 	host, network netip.Addr
 	replaced      chan struct{} // closed when the connection gives way
 }
@@ -31,15 +31,15 @@ func newLobby(limit, perHost int) lobby {
 	return lobby{limit: limit, perHost: perHost, hosts: make(map[netip.Addr]int), networks: make(map[netip.Addr]int)}
 }
 
-// enter adds a connection, and closes another one if a limit is reached.
-func (l *lobby) enter(raw *net.TCPConn, host netip.Addr) *newcomer {
+// enter adds a connection, and closes another one if a limit is reached. host is
+// zero if it is not known yet.
+func (l *lobby) enter(raw net.Conn, host netip.Addr) *newcomer {
 	n := &newcomer{raw: raw, host: host, network: netaddr.Mask(host), replaced: make(chan struct{})}
-	if crowded := l.hosts[host] >= l.perHost; crowded || len(l.newcomers) >= l.limit {
+	if crowded := host.IsValid() && l.hosts[host] >= l.perHost; crowded || len(l.newcomers) >= l.limit {
 		v := l.slowest(func(other *newcomer) bool { return !crowded || other.host == host })
 		close(v.replaced)
 		l.leave(v)
-		_ = v.raw.SetLinger(0) // otherwise the system would keep its state for a minute
-		_ = v.raw.Close()      // which ends the goroutine that serves it
+		reset(v.raw) // which ends the goroutine that serves it
 	}
 	l.newcomers = append(l.newcomers, n)
 	l.hosts[n.host]++

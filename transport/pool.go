@@ -25,6 +25,10 @@ type pool struct {
 	incoming gate // limits accepted
 	lobby    lobby
 
+	foreign   bool   // incoming connections are those of TCPConfig.Listener
+	ambiguous bool   // their addresses do not tell peers apart
+	numbered  uint64 // the last number in the name of a session
+
 	minIdle    time.Duration // TCPConfig.Timeout
 	nextSearch time.Duration // when to search accepted for an idle session again
 	forgotten  uint64        // backoffs that were removed early
@@ -37,7 +41,7 @@ func (p *pool) init(c *TCPConfig) {
 	p.outgoing = newGate(c.MaxOutgoing, c.MaxPerHost)
 	p.incoming = newGate(c.MaxIncoming, c.MaxPerHost)
 	p.lobby = newLobby(maxNewcomers, c.MaxPerHost)
-	p.minIdle = c.Timeout
+	p.minIdle, p.foreign = c.Timeout, c.Listener != nil
 }
 
 // sessionTo returns the session for an address and starts one if there is none.
@@ -94,11 +98,14 @@ func (p *pool) accept(s *session, now time.Duration) bool {
 		}
 		p.incoming.enter(host)
 	}
-	if former := p.accepted[s.addr]; former != nil { // to another address of this host
+	if p.foreign {
+		p.name(s)
+	}
+	if former := p.accepted[s.key]; former != nil { // to another address of this host
 		p.drop(former)
 		former.end(errShed)
 	}
-	p.accepted[s.addr] = s
+	p.accepted[s.key] = s
 	return true
 }
 
@@ -115,7 +122,8 @@ func (p *pool) shedAccepted(host netip.Addr, now time.Duration) bool {
 	var victim *session
 	var most int
 	var before time.Duration
-	for addr, s := range p.accepted {
+	for _, s := range p.accepted {
+		addr := s.addr
 		if crowded && addr.Addr() != host {
 			continue
 		}
@@ -136,6 +144,9 @@ func (p *pool) shedAccepted(host netip.Addr, now time.Duration) bool {
 	}
 	p.drop(victim)
 	victim.end(errShed)
+	if victim.key == victim.addr { // at once, so that no other session gets its name
+		p.departed.add(victim.addr, now)
+	}
 	return true
 }
 
@@ -170,7 +181,7 @@ func (p *pool) drop(s *session) bool {
 	if s.dialed {
 		table, g = p.dialed, &p.outgoing
 	}
-	delete(table, s.addr)
+	delete(table, s.key)
 	g.leave(s.addr.Addr())
 	return true
 }
@@ -182,6 +193,8 @@ func (p *pool) remove(s *session, reached bool, now time.Duration) {
 	defer p.mu.Unlock()
 	p.drop(s)
 	switch {
+	case s.key != s.addr, s.misnamed:
+		return
 	case !s.dialed:
 		p.departed.add(s.addr, now)
 		return
@@ -204,10 +217,13 @@ func (p *pool) reached(addr netip.AddrPort) {
 	defer p.mu.Unlock()
 	delete(p.backoffs, addr)
 	p.departed.remove(addr)
+	if p.foreign {
+		p.reclaim(addr)
+	}
 }
 
 // enterLobby adds an incoming connection to the lobby.
-func (p *pool) enterLobby(raw *net.TCPConn, host netip.Addr) *newcomer {
+func (p *pool) enterLobby(raw net.Conn, host netip.Addr) *newcomer {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.lobby.enter(raw, host)

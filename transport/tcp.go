@@ -27,13 +27,15 @@ const arrivedPackets = 256
 // Responses use the connection of their request. The address of a sender is
 // therefore the one that was dialed, or the address and port that the peer's
 // connection comes from. The latter is valid as long as the connection; later
-// packets to it are dropped.
+// packets to it are dropped. If the addresses that TCPConfig.Listener reports do
+// not tell peers apart, a number follows, as in "10.0.0.1:443#7". Connections
+// without an "ip:port" count as those of the host 0.0.0.0.
 //
 // Nothing is encrypted or authenticated: see [TLS]. Sending and receiving
 // packets over an open connection does not allocate.
 type TCP struct {
 	config   TCPConfig // with defaults
-	listener *net.TCPListener
+	listener net.Listener
 	addr     *address.Own // where peers reach this transport
 	source   netip.Addr   // where our connections come from; zero if bound to all addresses
 	secure   *credentials // nil without TLS
@@ -45,8 +47,13 @@ type TCP struct {
 	born     time.Time
 	counters tcpCounters
 
+	acceptErrors chan error // unbuffered; lasting errors of TCPConfig.Listener
+	lateDials    lateDials
+
 	closing context.Context // ends when Close is called, and with it all connections for packets
-	end     context.CancelFunc
+	end     context.CancelCauseFunc
+
+	closeListener func() // only the first call does
 }
 
 // arrived is a received packet that waits to be read.
@@ -73,7 +80,7 @@ func (t *TCP) ReadPacket(p []byte) (n int, from string, err error) {
 
 func (t *TCP) read(p []byte) (n int, from, identity string, err error) {
 	if t.closed() {
-		return 0, "", "", errClosed
+		return 0, "", "", t.closedError()
 	}
 	select {
 	case a := <-t.packets:
@@ -81,7 +88,7 @@ func (t *TCP) read(p []byte) (n int, from, identity string, err error) {
 		t.room.Put(a)
 		return n, from, identity, nil
 	case <-t.closing.Done():
-		return 0, "", "", errClosed
+		return 0, "", "", t.closedError()
 	}
 }
 
@@ -92,6 +99,11 @@ func (t *TCP) read(p []byte) (n int, from, identity string, err error) {
 func (t *TCP) WritePacket(p []byte, to string) error {
 	if t.closed() {
 		return errClosed
+	}
+	if t.pool.foreign {
+		if number, ok := numberIn(to); ok {
+			return t.respond(p, to, number)
+		}
 	}
 	addr, err := address.Target(to)
 	if err != nil {
@@ -121,19 +133,29 @@ func (t *TCP) Connecting(to string) bool {
 	return s != nil && s.connecting()
 }
 
-// Close closes t and its connections for packets; queued packets are lost.
-// Blocked and later calls return an error that wraps [net.ErrClosed]. Open
-// streams stay open.
+// Close closes t, its listener and its connections for packets; queued packets
+// are lost. Blocked and later calls return an error that wraps [net.ErrClosed].
+// Open streams stay open.
 func (t *TCP) Close() error {
-	if t.closed() {
-		return nil
+	if t.closing != nil {
+		t.close(errClosed)
 	}
+	return nil
+}
+
+func (t *TCP) close(reason error) {
 	// This comes first, so that calls which end because of the rest see the
 	// reason.
-	t.end()
-	// An error only reports that another call was faster.
-	_ = t.listener.Close()
-	return nil
+	t.end(reason)
+	t.closeListener()
+}
+
+// closedError returns the reason why t is closed. It wraps net.ErrClosed.
+func (t *TCP) closedError() error {
+	if t.closing == nil {
+		return errClosed
+	}
+	return context.Cause(t.closing)
 }
 
 func (t *TCP) closed() bool { return t.closing == nil || t.closing.Err() != nil }

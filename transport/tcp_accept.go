@@ -26,10 +26,11 @@ var errBusy = errors.New("swim: too many connections")
 
 // AcceptStream waits for the next incoming stream. It has no deadlines, and its
 // peer may not be a member. Streams that are not accepted within
-// TCPConfig.Timeout are closed. All errors wrap [net.ErrClosed].
+// TCPConfig.Timeout are closed. Errors wrap [net.ErrClosed], except those of a
+// TCPConfig.Listener that has failed for a second.
 func (t *TCP) AcceptStream() (net.Conn, error) {
 	if t.closed() {
-		return nil, errClosed
+		return nil, t.closedError()
 	}
 	for {
 		select {
@@ -37,26 +38,36 @@ func (t *TCP) AcceptStream() (net.Conn, error) {
 			if t.pool.leaveLobby(s.newcomer) {
 				return s.Conn, nil
 			}
+		case err := <-t.acceptErrors:
+			return nil, err
 		case <-t.closing.Done():
-			return nil, errClosed
+			return nil, t.closedError()
 		}
 	}
 }
 
-// accept accepts connections until t is closed.
+// accept accepts connections until t or its listener is closed.
 func (t *TCP) accept() {
 	pause := time.Duration(0)
 	for {
-		raw, err := t.listener.AcceptTCP()
+		raw, err := t.listener.Accept()
+		if err == nil && raw == nil {
+			err = errNoConn
+		}
 		switch {
 		case t.closed():
 			if err == nil {
 				_ = raw.Close()
 			}
 			return
+		case errors.Is(err, net.ErrClosed):
+			err = fmt.Errorf("swim: TCPConfig.Listener was closed before its transport: %w", err)
+			t.trouble(t.addr.String(), err)
+			t.close(err)
+			return
 		case err != nil:
 			pause = min(max(2*pause, time.Millisecond), maxAcceptPause)
-			t.ended(t.addr.String(), fmt.Errorf("swim: accepting a connection: %w", err))
+			t.acceptFailed(err, pause == maxAcceptPause)
 			select {
 			case <-time.After(pause):
 			case <-t.closing.Done():
@@ -65,24 +76,65 @@ func (t *TCP) accept() {
 			continue
 		}
 		pause = 0
-		peer := addrPort(raw.RemoteAddr())
-		n := t.pool.enterLobby(raw, peer.Addr())
-		go func() {
-			if err := t.admit(n, peer); err != nil {
-				t.refuse(raw, peer, err)
-			}
-		}()
+		if t.pool.foreign {
+			c := &foreignConn{Conn: raw}
+			go t.welcomeForeign(c, t.pool.enterLobby(c, netip.Addr{}))
+		} else {
+			peer := addrPort(raw.RemoteAddr())
+			go t.welcome(t.pool.enterLobby(raw, peer.Addr()), peer)
+		}
+	}
+}
+
+// acceptFailed reports an error of the listener. A lasting one also goes to a
+// waiting AcceptStream, so that a node logs it if Trouble is not set.
+func (t *TCP) acceptFailed(err error, lasting bool) {
+	err = fmt.Errorf("swim: accepting a connection: %w", err)
+	t.trouble(t.addr.String(), err)
+	if lasting {
+		select {
+		case t.acceptErrors <- err:
+		default:
+		}
+	}
+}
+
+// welcomeForeign finds the address of a connection of TCPConfig.Listener, and
+// welcomes it. RemoteAddr may wait for the peer, as with the PROXY protocol, so
+// the connection is in the lobby without a host until then.
+func (t *TCP) welcomeForeign(c *foreignConn, n *newcomer) {
+	ctx, cancel := context.WithTimeout(t.closing, t.config.Timeout)
+	stop := context.AfterFunc(ctx, func() { _ = c.Close() })
+	c.peer = addrPort(c.Conn.RemoteAddr())
+	err := c.clearDeadlines()
+	if !stop() {
+		err = fmt.Errorf("swim: waiting for RemoteAddr: %w", os.ErrDeadlineExceeded)
+	}
+	cancel()
+	if !t.pool.leaveLobby(n) {
+		err = errShed
+	}
+	if err != nil {
+		t.refuse(c, c.peer, err)
+		return
+	}
+	t.welcome(t.pool.enterLobby(c, c.peer.Addr()), c.peer)
+}
+
+// welcome admits or refuses a connection in the lobby.
+func (t *TCP) welcome(n *newcomer, peer netip.AddrPort) {
+	if err := t.admit(n, peer); err != nil {
+		t.refuse(n.raw, peer, err)
 	}
 }
 
 // refuse closes an incoming connection that was not used.
-func (t *TCP) refuse(raw *net.TCPConn, peer netip.AddrPort, err error) {
+func (t *TCP) refuse(raw net.Conn, peer netip.AddrPort, err error) {
 	if errors.Is(err, errBusy) {
-		// Reset it: otherwise the system would keep its state for a
-		// minute.
-		_ = raw.SetLinger(0)
+		reset(raw)
+	} else {
+		_ = raw.Close()
 	}
-	_ = raw.Close()
 	t.ended(peer.String(), err)
 }
 
@@ -119,7 +171,7 @@ func (t *TCP) admit(n *newcomer, peer netip.AddrPort) error {
 
 // handshake reads the purpose of an incoming connection, after the TLS
 // handshake.
-func (t *TCP) handshake(raw *net.TCPConn) (c *carrier, kind byte, err error) {
+func (t *TCP) handshake(raw net.Conn) (c *carrier, kind byte, err error) {
 	_ = raw.SetDeadline(time.Now().Add(t.config.Timeout))
 	c = &carrier{Conn: raw, raw: raw}
 	if t.secure != nil {

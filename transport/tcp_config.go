@@ -2,16 +2,39 @@ package transport
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
+	"net"
 	"time"
 )
 
 // TCPConfig configures a [TCP]. Zero fields have their defaults.
 type TCPConfig struct {
 	// Bind is the address to listen on, in any form that [ListenUDP]
-	// accepts.
+	// accepts. Leave it empty if Listener is set.
 	Bind string
+	// Listener replaces the socket at Bind, for example to share a port with
+	// a web server; see package upgrade. Its Addr has to print as "ip:port".
+	// Its connections may be of any type with working deadlines. Optional.
+	//
+	// The transport closes it in Close. After an error of ListenTCP or
+	// ListenTLS, it still belongs to the caller. An error of Accept that
+	// wraps [net.ErrClosed] closes the transport, which stops its node.
+	// After others, Accept is called again, with pauses of up to a second.
+	// Trouble gets both kinds.
+	Listener net.Listener
+	// Dial opens all connections in place of a [net.Dialer]. network is
+	// "tcp", and addr the "ip:port" of a peer. TLS runs inside the
+	// connection, which needs working deadlines and has to outlive ctx. Dial
+	// is called concurrently. Optional.
+	//
+	// It should succeed only if the host of the peer has accepted, and wrap
+	// syscall.ECONNREFUSED if no process listens. If it also waits for a
+	// handshake, pass ctx on to a net.Dialer: that tells a paused process
+	// from a vanished host. A connection that it returns after the end of
+	// ctx is closed.
+	Dial func(ctx context.Context, network, addr string) (net.Conn, error)
 	// MaxOutgoing is the maximum number of connections for packets that
 	// this side opens. For another one, the one that was idle for longest
 	// is closed. Each takes a file descriptor and two goroutines. Default
@@ -61,6 +84,9 @@ func (c TCPConfig) withDefaults() TCPConfig {
 // check returns an error for each invalid field.
 func (c TCPConfig) check() error {
 	var wrong []error
+	if c.Listener != nil && c.Bind != "" {
+		wrong = append(wrong, fmt.Errorf("%w: Bind is %q, and Listener is set: leave one out; to announce another address, set Config.Advertise", errConfig, c.Bind))
+	}
 	for _, f := range []struct {
 		name  string
 		value int

@@ -2,15 +2,23 @@ package transport
 
 import (
 	"context"
+	"fmt"
 	"net"
 	"net/netip"
+	"strings"
+	"sync"
 	"time"
 
 	"github.com/swim-go/swim/internal/address"
 )
 
-// ListenTCP listens on c.Bind and starts the goroutine that accepts
-// connections, which Close ends. Errors wrap [ErrInUse] if the port is taken.
+// maxListenerClose is the maximum time that Close waits for the Close of
+// TCPConfig.Listener.
+const maxListenerClose = time.Second
+
+// ListenTCP listens on c.Bind, or takes over c.Listener, and starts the
+// goroutine that accepts connections, which Close ends. Errors wrap [ErrInUse]
+// if the port is taken.
 func ListenTCP(c TCPConfig) (*TCP, error) {
 	t := new(TCP)
 	if err := t.listen(c); err != nil {
@@ -23,8 +31,38 @@ func (t *TCP) listen(c TCPConfig) error {
 	if err := c.check(); err != nil {
 		return err
 	}
-	var bound netip.AddrPort
-	l, err := listenOn(c.Bind, func(b address.Bind) (net.Listener, error) {
+	l, bound, err := c.listen()
+	if err != nil {
+		return err
+	}
+	t.config, t.listener, t.addr, t.born = c.withDefaults(), l, address.NewOwn(bound), time.Now()
+	if !bound.Addr().IsUnspecified() {
+		t.source = bound.Addr()
+	}
+	t.pool.init(&t.config)
+	t.packets = make(chan *arrived, arrivedPackets)
+	t.streams = make(chan offeredStream)
+	t.closing, t.end = context.WithCancelCause(context.Background())
+	t.closeListener = sync.OnceFunc(func() { _ = l.Close() })
+	if c.Listener != nil {
+		t.acceptErrors = make(chan error)
+		t.closeListener = sync.OnceFunc(func() { closeInTime(l) })
+	}
+	go t.accept()
+	return nil
+}
+
+// listen returns the listener and the address that it is bound to.
+func (c TCPConfig) listen() (l net.Listener, bound netip.AddrPort, err error) {
+	if l = c.Listener; l != nil {
+		addr := l.Addr()
+		if bound = addrPort(addr); bound.Port() == 0 {
+			err = fmt.Errorf("%w: the address of Listener is %q: want ip:port; wrap it with a method Addr that returns where peers reach it",
+				errConfig, fmt.Sprint(addr))
+		}
+		return l, bound, err
+	}
+	l, err = listenOn(c.Bind, func(b address.Bind) (net.Listener, error) {
 		listening := net.ListenConfig{KeepAlive: -1}
 		l, err := listening.Listen(context.Background(), b.Network("tcp"), b.String())
 		if err == nil {
@@ -32,24 +70,35 @@ func (t *TCP) listen(c TCPConfig) error {
 		}
 		return l, err
 	})
-	if err != nil {
-		return err
-	}
-	t.config, t.listener, t.addr, t.born = c.withDefaults(), l.(*net.TCPListener), address.NewOwn(bound), time.Now()
-	if !bound.Addr().IsUnspecified() {
-		t.source = bound.Addr()
-	}
-	t.pool.init(&t.config)
-	t.packets = make(chan *arrived, arrivedPackets)
-	t.streams = make(chan offeredStream)
-	t.closing, t.end = context.WithCancel(context.Background())
-	go t.accept()
-	return nil
+	return l, bound, err
 }
 
-// addrPort returns the address of a TCP socket as peers write it. A socket for
+// closeInTime closes a listener, and waits for up to maxListenerClose.
+func closeInTime(l net.Listener) {
+	ctx, done := context.WithTimeout(context.Background(), maxListenerClose)
+	go func() {
+		defer done()
+		_ = l.Close()
+	}()
+	<-ctx.Done()
+}
+
+// addrPort returns an address as peers write it, or unknownPeer. A socket for
 // both families reports IPv4 peers as ::ffff:1.2.3.4.
 func addrPort(a net.Addr) netip.AddrPort {
-	ap := a.(*net.TCPAddr).AddrPort()
+	var ap netip.AddrPort
+	if tcp, ok := a.(*net.TCPAddr); ok {
+		ap = tcp.AddrPort()
+	}
+	if !ap.IsValid() {
+		text := fmt.Sprint(a) // which also takes nil
+		if strings.HasPrefix(text, ":") {
+			text = "[::]" + text // all addresses
+		}
+		var err error
+		if ap, err = netip.ParseAddrPort(text); err != nil {
+			return unknownPeer
+		}
+	}
 	return netip.AddrPortFrom(ap.Addr().Unmap(), ap.Port())
 }

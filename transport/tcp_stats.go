@@ -90,6 +90,10 @@ func (t *TCP) ended(peer string, err error) {
 		return
 	}
 	t.secure.report(peer, err)
+	t.trouble(peer, err)
+}
+
+func (t *TCP) trouble(peer string, err error) {
 	if t.config.Trouble != nil {
 		t.config.Trouble(peer, err)
 	}

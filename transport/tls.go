@@ -107,17 +107,17 @@ func (k *credentials) use(c *tls.Config) error {
 	return err
 }
 
-func (k *credentials) dial(ctx context.Context, raw *net.TCPConn) (*carrier, error) {
+func (k *credentials) dial(ctx context.Context, raw net.Conn) (*carrier, error) {
 	ctx = context.WithValue(ctx, dialedConn{}, raw)
 	return k.shake(ctx, raw, tls.Client(raw, k.sides.Load().client))
 }
 
-func (k *credentials) accept(ctx context.Context, raw *net.TCPConn) (*carrier, error) {
+func (k *credentials) accept(ctx context.Context, raw net.Conn) (*carrier, error) {
 	return k.shake(ctx, raw, tls.Server(raw, k.sides.Load().server))
 }
 
 // shake makes the handshake and identifies the peer.
-func (k *credentials) shake(ctx context.Context, raw *net.TCPConn, conn *tls.Conn) (*carrier, error) {
+func (k *credentials) shake(ctx context.Context, raw net.Conn, conn *tls.Conn) (*carrier, error) {
 	if err := conn.HandshakeContext(ctx); err != nil {
 		return nil, unverified(err)
 	}
@@ -167,5 +167,5 @@ func (s *tlsStream) Expires() time.Time { return s.carrier.expires }
 
 // SetKeepAliveConfig configures the connection below TLS.
 func (s *tlsStream) SetKeepAliveConfig(c net.KeepAliveConfig) error {
-	return s.carrier.raw.SetKeepAliveConfig(c)
+	return setKeepAlive(s.carrier.raw, c)
 }

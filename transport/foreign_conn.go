@@ -7,10 +7,13 @@ import (
 	"net/netip"
 	"sync/atomic"
 	"time"
+
+	"github.com/swim-go/swim/internal/unwrap"
 )
 
-// maxWrappers is the maximum depth at which a method of a socket is found.
-const maxWrappers = 16
+// maxTunnels is the maximum number of connections, such as those of crypto/tls,
+// through which a search for a socket goes.
+const maxTunnels = 8
 
 // past is a deadline that ends blocked calls.
 var past = time.Unix(1, 0)
@@ -126,20 +129,18 @@ type halfClosingConn struct {
 }
 
 // socketOption returns the first T out of a connection and those that it wraps.
-func socketOption[T any](conn any) (option T, ok bool) {
-	for range maxWrappers {
-		switch c := conn.(type) {
-		case T:
-			return c, true
-		case interface{ Unwrap() any }:
-			conn = c.Unwrap()
-		case interface{ NetConn() net.Conn }: // as in crypto/tls
-			conn = c.NetConn()
-		default:
-			return option, false
+func socketOption[T any](conn net.Conn) (option T, ok bool) {
+	for range maxTunnels {
+		if option, ok = unwrap.Find[T](conn); ok {
+			break
 		}
+		tunnel, found := unwrap.Find[interface{ NetConn() net.Conn }](conn)
+		if !found {
+			break
+		}
+		conn = tunnel.NetConn()
 	}
-	return option, false
+	return option, ok
 }
 
 func setKeepAlive(conn net.Conn, config net.KeepAliveConfig) error {

@@ -396,9 +396,14 @@ type optionsConn struct{ net.Conn }
 func (optionsConn) CloseWrite() error                            { return os.ErrExist }
 func (optionsConn) SetKeepAliveConfig(net.KeepAliveConfig) error { return os.ErrExist }
 
-type layeredConn struct{ net.Conn }
+// tunnelConn reveals its socket as a tls.Conn does.
+type tunnelConn struct {
+	net.Conn
+	socket net.Conn
+}
 
-func (c layeredConn) NetConn() net.Conn { return c.Conn }
+func (c tunnelConn) NetConn() net.Conn { return c.socket }
+func (tunnelConn) Unwrap() any         { return nil }
 
 func TestOptionsReachAForeignSocket(t *testing.T) {
 	type keeper interface {
@@ -411,7 +416,7 @@ func TestOptionsReachAForeignSocket(t *testing.T) {
 		dial := func(ctx context.Context, network, addr string) (net.Conn, error) {
 			conn, err := new(net.Dialer).DialContext(ctx, network, addr)
 			if c.layered {
-				return layeredConn{optionsConn{conn}}, err
+				return struct{ net.Conn }{tunnelConn{conn, optionsConn{conn}}}, err
 			}
 			return optionsConn{conn}, err
 		}

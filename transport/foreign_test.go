@@ -451,15 +451,17 @@ func TestForeignPacketsCostNoAllocation(t *testing.T) {
 		return tcp
 	}
 	a, b := socket(), socket()
-	to, p := b.Addr(), make([]byte, 100)
-	var from string
-	allocs := testing.AllocsPerRun(200, func() {
-		_ = a.WritePacket(p, to)
-		_, from, _ = b.ReadPacket(p)
-		_ = b.WritePacket(p, from)
-		_, _, _ = a.ReadPacket(p)
-	})
-	if allocs != 0 || !strings.HasSuffix(from, "#1") {
-		t.Errorf("%v allocations for a request of %s and its response", allocs, from)
+	from, p := ask(t, a, b, "hello"), make([]byte, 100)
+	if !strings.HasSuffix(from, "#1") {
+		t.Fatalf("the sender is %s", from)
+	}
+	for to, way := range map[string][2]*TCP{b.Addr(): {a, b}, from: {b, a}} {
+		allocs := testing.AllocsPerRun(1000, func() {
+			_ = way[0].WritePacket(p, to)
+			_, _, _ = way[1].ReadPacket(p)
+		})
+		if allocs != 0 {
+			t.Errorf("%v allocations for a packet to %s", allocs, to)
+		}
 	}
 }

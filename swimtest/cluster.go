@@ -1,17 +1,21 @@
 package swimtest
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
+	"syscall"
 	"testing"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
 	"github.com/swim-go/swim"
 	"github.com/swim-go/swim/internal/node"
+	"github.com/swim-go/swim/internal/unwrap"
 	"github.com/swim-go/swim/transport"
 )
 
@@ -45,6 +49,10 @@ type Cluster struct {
 	log    *testLog
 	addrs  []string // of the transports of Nodes
 	paused map[*swim.Node]pause
+
+	timeout   time.Duration // of Await
+	elsewhere bool          // the nodes do not use their endpoints on Network
+	polls     *atomic.Int64 // grows while the goroutine of the test is not stuck
 }
 
 // testLog writes to the log of a test until the test ends: a node that was
@@ -74,28 +82,72 @@ func (l *testLog) end() {
 // all of them know each other and would notice a killed one at once. configure
 // may change the configuration of each node, its Transport included; it may be
 // nil. The nodes write warnings and errors to the log of the test, and are
-// closed when it ends.
+// closed when it ends. With real sockets, call it outside testing/synctest.
 func NewCluster(t testing.TB, n int, configure func(i int, cfg *swim.Config)) *Cluster {
 	t.Helper()
-	c := &Cluster{Network: transport.NewMemoryNetwork(1), t: t, log: &testLog{t: t}, paused: make(map[*swim.Node]pause)}
+	c := emptyCluster(t, 1)
+	c.populate(n, configure)
+	return c
+}
+
+// emptyCluster returns a cluster without nodes. seed is that of its network.
+func emptyCluster(t testing.TB, seed uint64) *Cluster {
+	c := &Cluster{
+		Network: transport.NewMemoryNetwork(seed), t: t, log: &testLog{t: t},
+		paused: make(map[*swim.Node]pause), timeout: awaitLimit, polls: new(atomic.Int64),
+	}
 	t.Cleanup(c.log.end)
+	return c
+}
+
+// populate starts the n nodes of a new cluster.
+func (c *Cluster) populate(n int, configure func(i int, cfg *swim.Config)) {
+	c.t.Helper()
 	began := time.Now()
 	for range n {
-		c.Start(configure)
+		c.Start(func(i int, cfg *swim.Config) {
+			c.t.Helper()
+			if configure != nil {
+				configure(i, cfg)
+			}
+			c.rejectSocketsInBubble(cfg)
+		})
+		c.polls.Add(1)
 	}
 	c.AwaitMembers()
 	time.Sleep(min(2*time.Since(began), watchDelay))
 	c.awaitWatches()
-	return c
+}
+
+// rejectSocketsInBubble ends the test if it would hang: virtual time stands
+// still while a goroutine waits for a socket.
+func (c *Cluster) rejectSocketsInBubble(cfg *swim.Config) {
+	c.t.Helper()
+	_, udp := unwrap.Find[*transport.UDP](cfg.Transport)
+	_, tcp := unwrap.Find[interface{ Stats() transport.TCPStats }](cfg.Transport) // or TLS
+	_, socket := unwrap.Find[syscall.Conn](cfg.Transport)
+	if (udp || tcp || socket) && inBubble() {
+		_ = cfg.Transport.Close()
+		c.t.Fatalf("the Transport of %s is a %T, whose sockets stop virtual time; call NewCluster outside synctest.Test",
+			cfg.Name, cfg.Transport)
+	}
+}
+
+// inBubble reports whether time is virtual. Only the real clock has a monotonic
+// reading, which Round removes.
+func inBubble() bool {
+	now := time.Now()
+	return now == now.Round(0)
 }
 
 // awaitWatches waits until the nodes watch each other, and then a little longer:
 // the end of a watch only proves a crash if the member has responded to a packet.
 func (c *Cluster) awaitWatches() {
-	want := min(watched, len(c.Nodes)-1)
+	running := c.Running()
+	want := min(watched, len(running)-1)
 	for range watchPauses {
 		time.Sleep(awaitPause)
-		if !slices.ContainsFunc(c.Nodes, func(n *swim.Node) bool { return n.Stats().Watched < want }) {
+		if !slices.ContainsFunc(running, func(n *swim.Node) bool { return n.Stats().Watched < want }) {
 			break
 		}
 	}
@@ -179,11 +231,19 @@ func (c *Cluster) Vanish(i int) {
 func (c *Cluster) onNetwork(i int, action string) string {
 	c.t.Helper()
 	addr := c.addrs[i]
-	if free, err := c.Network.Listen(addr); err == nil {
-		_ = free.Close()
+	if !listens(c.Network, addr) {
 		c.t.Fatalf("%s cannot %s: no node runs at %s on Cluster.Network", c.Nodes[i].Local().Name, action, addr)
 	}
 	return addr
+}
+
+// listens reports whether an open endpoint of network has the address.
+func listens(network *transport.MemoryNetwork, addr string) bool {
+	free, err := network.Listen(addr)
+	if err == nil {
+		_ = free.Close()
+	}
+	return errors.Is(err, transport.ErrInUse)
 }
 
 // pause has the two ways to end the pause of a node.
@@ -265,9 +325,10 @@ func (c *Cluster) Await(description string, condition func() bool) {
 	c.t.Helper()
 	tick := time.NewTicker(awaitPause)
 	defer tick.Stop()
-	for end := time.Now().Add(awaitLimit); !condition(); <-tick.C {
+	for end := time.Now().Add(c.timeout); !condition(); <-tick.C {
+		c.polls.Add(1)
 		if time.Now().After(end) {
-			c.t.Fatalf("not within %v: %s\n%s", awaitLimit, description, c.views())
+			c.t.Fatalf("not within %v: %s\n%s", c.timeout, description, c.views())
 		}
 	}
 }

@@ -1,5 +1,5 @@
-// Package swimtest starts clusters in memory for tests, and tests layers of
-// your own.
+// Package swimtest starts clusters in memory for tests, and tests and measures
+// layers of your own.
 //
 // # Clusters
 //
@@ -35,4 +35,19 @@
 // but not right. Run it with the race detector, which finds most mistakes of
 // layers that are called concurrently. Do not call a suite in a bubble of
 // testing/synctest: it makes its own where it needs them.
+//
+// # Measuring
+//
+// [Compare] logs a table of your layer beside the default: the time until all
+// members know of a change, a kill and a vanished host, the bytes that they
+// send, and false failures.
+//
+//	func TestCompare(t *testing.T) {
+//		swimtest.Compare(t, 32, map[string]func(int, *swim.Config){
+//			"json": func(_ int, cfg *swim.Config) { cfg.Codec = jsonCodec{} },
+//		})
+//	}
+//
+// [Cluster.Measure] returns the same figures for one cluster, so that a test
+// can set limits for them.
 package swimtest

@@ -141,11 +141,9 @@ func TestMeasureMoves(t *testing.T) {
 			func(cfg *swim.Config) { cfg.Sealer = security.NewSealer(security.NewKeyring(key)) },
 			func(r report) bool { return r.IdleBytes > base.IdleBytes+50 && r.ChangeBytes > base.ChangeBytes+200 },
 		},
-		"more probes": {
-			func(cfg *swim.Config) { cfg.Timing.ProbeInterval = 125 * time.Millisecond },
-			func(r report) bool { // a change is not charged for them
-				return r.IdleBytes > 6*base.IdleBytes && r.ChangeBytes < 1.15*base.ChangeBytes
-			},
+		"no gossip": { // a change takes seconds, and is not charged for their probes
+			func(cfg *swim.Config) { cfg.Timing.GossipInterval = -1 },
+			func(r report) bool { return r.ChangeBytes > 100 && r.ChangeBytes < base.ChangeBytes/2 },
 		},
 		"starved member": {
 			func(cfg *swim.Config) { cfg.Selector = &starving{name: "node-2"} },

@@ -12,6 +12,7 @@ import (
 
 	"github.com/swim-go/swim"
 	"github.com/swim-go/swim/codec"
+	"github.com/swim-go/swim/codec/gomsgpack"
 	"github.com/swim-go/swim/disseminator"
 	"github.com/swim-go/swim/internal/effort"
 	"github.com/swim-go/swim/security"
@@ -26,6 +27,7 @@ var key = security.GenerateKey()
 var shipped = map[string]func(int, *swim.Config){
 	"codec.Msgpack":          func(_ int, cfg *swim.Config) { cfg.Codec = codec.Msgpack{} },
 	"disseminator.Piggyback": func(_ int, cfg *swim.Config) { cfg.Disseminator = new(disseminator.Piggyback) },
+	"gomsgpack.Codec":        func(_ int, cfg *swim.Config) { cfg.Codec = gomsgpack.Codec{} },
 	"security.NewAESGCM":     func(_ int, cfg *swim.Config) { cfg.Sealer = security.NewAESGCM(security.NewKeyring(key)) },
 	"security.NewHMAC":       func(_ int, cfg *swim.Config) { cfg.Sealer = security.NewHMAC(security.NewKeyring(key)) },
 	"security.NewSealer":     func(_ int, cfg *swim.Config) { cfg.Sealer = security.NewSealer(security.NewKeyring(key)) },

@@ -13,19 +13,28 @@ import (
 // TestCodec tests that a codec satisfies the contract of [swim.Codec]. Each
 // call of newCodec makes the codec of another node in the same cluster; it may
 // return the same value each time.
+//
+// Every field of a [wire.Message] has to survive, up to the largest message of a
+// node. Names, addresses and channels are UTF-8; metadata, tokens, keys and
+// payloads are any bytes. A codec that always drops [wire.Update.Cause] passes
+// with a note in the log. The suite ends with a small cluster.
 func TestCodec(t *testing.T, newCodec func() swim.Codec) {
-	run(t, codecSentences, always(newCodec))
+	runWatched(t, codecSentences, always(newCodec))
 }
 
 const (
-	saysAppend = "It must not retain or change m."
-	saysDecode = "It must return an error for invalid data, and must not allocate more than in proportion to len(data)."
+	saysCodec      = "Codec encodes messages."
+	saysReplace    = "Decode replaces the content of m with the message in data."
+	saysSize       = "Size returns an upper bound of the encoded size of m."
+	saysUpdateSize = "UpdateSize returns an upper bound of the number of bytes that u adds to a message."
+	saysAppend     = "It must not retain or change m."
+	saysDecode     = "It must return an error for invalid data, and must not allocate more than in proportion to len(data)."
 )
 
 var codecSentences = []sentence[func() swim.Codec]{
 	{
 		name:  "Decode returns the message given to Append",
-		says:  "Codec encodes messages.",
+		says:  saysCodec,
 		check: codecRoundTrip,
 	},
 	{
@@ -60,7 +69,7 @@ var codecSentences = []sentence[func() swim.Codec]{
 	},
 	{
 		name:  "Decode replaces the content of the message",
-		says:  "Decode replaces the content of m with the message in data.",
+		says:  saysReplace,
 		check: codecReplaces,
 	},
 	{
@@ -75,20 +84,94 @@ var codecSentences = []sentence[func() swim.Codec]{
 	},
 	{
 		name:  "Size is a close upper bound",
-		says:  "Size returns an upper bound of the encoded size of m.",
+		says:  saysSize,
 		check: codecSizeIsClose,
 	},
 	{
 		name:  "Size has room for more broadcasts",
-		says:  "Size returns an upper bound of the encoded size of m.",
+		says:  saysSize,
 		check: codecBroadcastSize,
 	},
 	{
 		name:  "UpdateSize is an upper bound",
-		says:  "UpdateSize returns an upper bound of the number of bytes that u adds to a message.",
+		says:  saysUpdateSize,
 		check: codecUpdateSize,
 	},
+	{
+		name:  "Each field survives in each kind and state",
+		says:  saysCodec,
+		check: preserves(fieldSamples),
+		broad: true,
+	},
+	{
+		name:  "Each value of a field survives",
+		says:  saysCodec,
+		check: preserves(valueSamples),
+		broad: true,
+	},
+	{
+		name:  "Combinations of fields survive",
+		says:  saysCodec,
+		check: preserves(mixedSamples),
+		broad: true,
+	},
+	{
+		name:  "Lists keep their order and duplicates",
+		says:  saysCodec,
+		check: preserves(listSamples),
+		broad: true,
+	},
+	{
+		name:  "The largest messages survive",
+		says:  saysCodec,
+		check: preserves(largeSamples),
+		slow:  true,
+		broad: true,
+	},
+	{
+		name:  "Messages can be lost, repeated and reordered",
+		says:  "All nodes of a cluster use the same codec.",
+		check: codecIsStateless,
+		broad: true,
+	},
+	{
+		name:  "Results outlast later calls",
+		says:  saysReplace,
+		check: codecResultsLast,
+		broad: true,
+	},
+	{
+		name:  "Decode leaves no field of an earlier message",
+		says:  saysReplace,
+		check: codecLeavesNothing,
+		broad: true,
+	},
+	{
+		name:  "Decode rejects garbage",
+		says:  saysDecode,
+		check: codecRejectsGarbage,
+		broad: true,
+	},
+	{
+		name:  "Decode rejects truncated messages",
+		says:  saysDecode,
+		check: codecRejectsTruncated,
+		broad: true,
+	},
+	{
+		name:  "No length or value leads to 0xc1",
+		says:  "No encoding may begin with the byte 0xc1, which marks compressed messages.",
+		check: codecNeverMarks,
+		broad: true,
+	},
+	{
+		name:  "UpdateSize covers each value",
+		says:  saysUpdateSize,
+		check: codecUpdateSizeOfValues,
+		broad: true,
+	},
 	valid(func(newCodec func() swim.Codec) any { return newCodec() }),
+	worksInCluster(saysCodec, installCodec),
 }
 
 // encode returns the encoding of m, and fails t if there is none.

@@ -2,8 +2,10 @@ package swimtest
 
 import (
 	"bytes"
+	"encoding/hex"
 	"iter"
 	"math/rand/v2"
+	"reflect"
 	"runtime/metrics"
 	"testing"
 
@@ -147,4 +149,60 @@ func alterations(data []byte, yield func([]byte) bool) bool {
 		}
 	}
 	return yield(append(bytes.Clone(data), data...))
+}
+
+// accepts reports whether Decode takes data for a message that has another
+// encoding. In some formats any bytes are the encoding of some message.
+func accepts(c swim.Codec, m *wire.Message, data []byte) (accepted bool) {
+	_ = panicOf(func() { // codecNeverPanics reports it
+		if c.Decode(m, bytes.Clone(data)) == nil {
+			again, err := c.Append(nil, m)
+			accepted = err != nil || !bytes.Equal(again, data)
+		}
+	})
+	return accepted
+}
+
+// codecRejectsGarbage allows for chance: a format that skips unknown fields
+// takes some random bytes for a message.
+func codecRejectsGarbage(t testing.TB, newCodec func() swim.Codec) {
+	const tries = 200
+	c, accepted := newCodec(), 0
+	for n := range tries {
+		data := noise(32 + n)
+		if made := allocated(func() {
+			if accepts(c, new(wire.Message), data) {
+				accepted++
+			}
+		}); made > 10*mayAllocate(data) {
+			return // codecAllocates reports it
+		}
+	}
+	if accepted > tries/4 {
+		t.Errorf("Decode returned no error for %d of %d random byte strings", accepted, tries)
+	}
+}
+
+// codecRejectsTruncated makes one field long, and cuts the encoding at each
+// byte. A cut between two fields may leave a valid message, as with Protocol
+// Buffers, but there are fewer of those than cuts within the long field.
+func codecRejectsTruncated(t testing.TB, newCodec func() swim.Codec) {
+	const long = 200
+	c := newCodec()
+	for _, f := range messageFields() {
+		if f.isNumber() || f.maxBytes() < long {
+			continue
+		}
+		m := f.with(leastMessage(protocol.Gossip), reflect.ValueOf(hex.EncodeToString(noise(long/2))))
+		data, accepted := encode(t, c, m), 0
+		for n := range data {
+			// A cut in padding loses nothing.
+			if got := new(wire.Message); accepts(c, got, data[:n]) && difference(got, m) != "" {
+				accepted++
+			}
+		}
+		if accepted > long/4 {
+			t.Fatalf("Decode returned no error for %d of %d truncations of a message with a long %s", accepted, len(data), f.name)
+		}
+	}
 }

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"fmt"
 	"reflect"
+	"slices"
 	"strings"
 
 	"github.com/swim-go/swim/internal/protocol"
@@ -75,7 +76,17 @@ func sampleBroadcasts(n int) []wire.Broadcast {
 // difference returns the name of the first field in which two messages differ,
 // or "". Nil and empty slices are equal.
 func difference(a, b *wire.Message) string {
+	if equalMessages(a, b) {
+		return ""
+	}
 	return differing("", reflect.ValueOf(plainMessage(a)), reflect.ValueOf(plainMessage(b)))
+}
+
+// equalMessages spares the usual case the copies and most of the reflection.
+func equalMessages(a, b *wire.Message) bool {
+	x, y := *a, *b
+	x.Updates, y.Updates = nil, nil
+	return slices.Equal(a.Updates, b.Updates) && reflect.DeepEqual(plainMessage(&x), plainMessage(&y))
 }
 
 // differing returns path with the names of the fields that lead to the first
@@ -113,5 +124,13 @@ func plainMessage(m *wire.Message) wire.Message {
 
 // brief describes m in the report of a failure.
 func brief(m *wire.Message) string {
-	return fmt.Sprintf("a %v with %d updates, %d broadcasts and %d bytes of payload", m.Kind, len(m.Updates), len(m.Broadcasts), len(m.Payload))
+	return fmt.Sprintf("a message of kind %s with %d updates, %d broadcasts and %d bytes of payload", protocol.KindName(m.Kind), len(m.Updates), len(m.Broadcasts), len(m.Payload))
+}
+
+// detailed is brief with the content of a short message.
+func detailed(m *wire.Message) string {
+	if len(m.Updates)+len(m.Broadcasts) > 2 {
+		return brief(m)
+	}
+	return fmt.Sprintf("%s, %.600q", brief(m), fmt.Sprintf("%+v", *m))
 }

@@ -1,6 +1,9 @@
 package swimtest
 
 import (
+	"fmt"
+	"reflect"
+	"slices"
 	"testing"
 
 	"github.com/swim-go/swim"
@@ -77,6 +80,33 @@ func codecBroadcastSize(t testing.TB, newCodec func() swim.Codec) {
 			m.Broadcasts = append(m.Broadcasts, b)
 			if made := len(encode(t, c, &m)); made > planned {
 				t.Fatalf("%s and %d more broadcasts: Append returned %d bytes, Size %d", brief(start), n+1, made, planned)
+			}
+		}
+	}
+}
+
+// codecUpdateSizeOfValues adds updates with each value, eight times: the slack
+// in Size would hide a byte that one of them lacks.
+func codecUpdateSizeOfValues(t testing.TB, newCodec func() swim.Codec) {
+	const times = 8
+	c, fields := newCodec(), messageFields()
+	m := leastMessage(protocol.Gossip)
+	empty := c.Size(m)
+	for _, f := range fields {
+		if !f.inUpdate() {
+			continue
+		}
+		values := f.values()
+		if !f.isNumber() {
+			values = append(values, reflect.ValueOf(f.ofLength(f.maxBytes())))
+		}
+		for i, value := range values {
+			m.Updates = []wire.Update{leastUpdate(states[i%len(states)])}
+			f.set(m, value)
+			planned := empty + times*c.UpdateSize(&m.Updates[0])
+			m.Updates = slices.Repeat(m.Updates, times)
+			if made := len(encode(t, c, m)); made > planned {
+				t.Fatalf("%d updates with the %s %.100q: Append returned %d bytes, Size and UpdateSize %d", times, f.name, fmt.Sprint(value), made, planned)
 			}
 		}
 	}

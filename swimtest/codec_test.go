@@ -71,7 +71,7 @@ func TestBrokenCodecs(t *testing.T) {
 	made := func(c faultyCodec) func(*testing.T) func() swim.Codec {
 		return always(func() swim.Codec { return c })
 	}
-	catches(t, codecSentences, false, []broken[func() swim.Codec]{
+	catches(t, codecSentences, false, slices.Concat(subtleCodecs(), []broken[func() swim.Codec]{
 		{
 			fault: "a field is lost", sentence: "Decode returns the message given to Append",
 			also: []string{
@@ -196,7 +196,7 @@ func TestBrokenCodecs(t *testing.T) {
 			fault: "it is invalid", sentence: "Validate accepts a valid layer",
 			bind: made(faultyCodec{validate: errBroken}),
 		},
-	})
+	}))
 }
 
 // secretive makes codecs that end each message with a number of their own.

@@ -29,6 +29,12 @@ type sentence[L any] struct {
 	// bubble runs the check in virtual time. A call that blocks shows by
 	// the time that passes.
 	bubble bool
+	// broad marks a check that also relies on other sentences, so that it
+	// may fail together with any of them.
+	broad bool
+	// slow marks a check that can take a minute on a busy machine, with the
+	// race detector and a layer that uses reflection.
+	slow bool
 }
 
 // run runs one sub-test for each sentence. bind returns the L for a sub-test.
@@ -43,6 +49,52 @@ func run[L any](t *testing.T, sentences []sentence[L], bind func(t *testing.T) L
 			s.judge(t, bind(t))
 		})
 	}
+}
+
+// runWatched is run for layers whose calls have no timeouts. A check that hangs
+// fails and ends the suite, since most others would hang too. Its checks make
+// their own bubbles.
+func runWatched[L any](t *testing.T, sentences []sentence[L], bind func(t *testing.T) L) {
+	t.Helper()
+	for _, s := range sentences {
+		returned, limit := true, patience
+		if s.slow {
+			limit *= 6
+		}
+		t.Run(s.name, func(t *testing.T) { returned = s.judgeWithin(t, limit, bind(t)) })
+		if !returned {
+			return
+		}
+	}
+}
+
+// judgeWithin is judge, and reports whether the check ended before limit.
+func (s *sentence[L]) judgeWithin(t testing.TB, limit time.Duration, layer L) bool {
+	t.Helper()
+	done := make(chan struct{})
+	go func() {
+		defer close(done)
+		s.judge(t, layer)
+	}()
+	select {
+	case <-done:
+		return true
+	case <-time.After(limit):
+		t.Errorf("a call of the layer did not return within %v; the remaining sub-tests are left out", limit)
+		t.Logf("the contract: %q", s.says)
+		return false
+	}
+}
+
+// inBubble runs f in virtual time. Unlike sentence.bubble, it lets a check make
+// its layers first: a goroutine that one starts would outlive the bubble.
+func inBubble(t testing.TB, f func(t testing.TB)) {
+	t.Helper()
+	if recorder, ok := t.(interface{ inBubble(func(testing.TB)) }); ok {
+		recorder.inBubble(f)
+		return
+	}
+	synctest.Test(t.(*testing.T), func(t *testing.T) { safely(t, func() { f(t) }) })
 }
 
 // judge runs the check, and quotes the sentence if it fails.

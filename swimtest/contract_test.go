@@ -16,11 +16,14 @@ import (
 type broken[L any] struct {
 	fault string
 	// sentence is the sub-test that has to fail, and also has others that
-	// fail with it. Those in perhaps may fail or not. No other may fail.
+	// fail with it. Those in perhaps may fail or not, and so may broad ones.
+	// No other may fail.
 	sentence string
 	also     []string
 	perhaps  []string
-	bind     func(t *testing.T) L
+	// races is a sub-test that is left out: the race detector would fail it.
+	races string
+	bind  func(t *testing.T) L
 }
 
 // catches fails t if a broken layer passes its sentence or fails another, and
@@ -35,7 +38,7 @@ func catches[L any](t *testing.T, sentences []sentence[L], inBubble bool, all []
 		t.Run(b.fault, func(t *testing.T) {
 			for _, s := range sentences {
 				want := s.name == b.sentence || slices.Contains(b.also, s.name)
-				if !want && !effort.All() {
+				if !want && (s.broad || s.name == b.races || !effort.All()) {
 					continue
 				}
 				t.Run(s.name, func(t *testing.T) {
@@ -104,6 +107,18 @@ func (w *witness) said() string {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return strings.Join(w.lines, "\n")
+}
+
+// inBubble runs f in a bubble, with a witness whose result becomes that of w.
+func (w *witness) inBubble(f func(testing.TB)) {
+	inner := new(witness)
+	synctest.Test(w.TB.(*testing.T), func(t *testing.T) {
+		inner.TB = t
+		var wg sync.WaitGroup
+		spawn(inner, &wg, func() { f(inner) })
+		wg.Wait()
+	})
+	w.note(inner.Failed(), inner.said())
 }
 
 func (w *witness) Helper() {}

@@ -14,8 +14,12 @@ import (
 // TestDisseminator tests that a disseminator satisfies the contract of
 // [swim.Disseminator]. Each call of newDisseminator makes the disseminator of
 // another node.
+//
+// A disseminator may choose any order, and put fewer updates into a packet than
+// fit, but it has to send each one [wire.Room.Limit] times. The suite ends with
+// a small cluster.
 func TestDisseminator(t *testing.T, newDisseminator func() swim.Disseminator) {
-	run(t, disseminatorSentences, always(newDisseminator))
+	runWatched(t, disseminatorSentences, always(newDisseminator))
 }
 
 const (
@@ -91,12 +95,60 @@ var disseminatorSentences = []sentence[func() swim.Disseminator]{
 		check: disseminatorIsBounded,
 	},
 	{
-		name:   "No method blocks",
-		says:   "It is called once at a time and must not block.",
-		check:  disseminatorDoesNotBlock,
-		bubble: true,
+		name:  "No method blocks",
+		says:  "It is called once at a time and must not block.",
+		check: disseminatorDoesNotBlock,
+	},
+	{
+		name:  "Each field survives in each state",
+		says:  saysDisseminatorAdd,
+		check: disseminatorPreserves,
+		broad: true,
+	},
+	{
+		name:  "Of any two updates the superseding one stays",
+		says:  saysDisseminatorAdd,
+		check: disseminatorOrders,
+		broad: true,
+	},
+	{
+		name:  "An update can be queued again",
+		says:  saysDisseminatorAdd,
+		check: disseminatorQueuesAgain,
+		broad: true,
+	},
+	{
+		name:  "Each update is sent Limit times",
+		says:  saysDisseminatorFill,
+		check: disseminatorReachesLimit,
+		broad: true,
+	},
+	{
+		name:  "The Limit can change",
+		says:  saysDisseminatorFill,
+		check: disseminatorFollowsLimit,
+		broad: true,
+	},
+	{
+		name:  "New updates do not starve old ones",
+		says:  saysDisseminatorFill,
+		check: disseminatorIsFair,
+		broad: true,
+	},
+	{
+		name:  "A full queue drains",
+		says:  "Len returns the number of queued updates.",
+		check: disseminatorDrains,
+		broad: true,
+	},
+	{
+		name:  "The queue follows any sequence of calls",
+		says:  saysDisseminatorFill,
+		check: disseminatorFollowsCalls,
+		broad: true,
 	},
 	valid(func(newDisseminator func() swim.Disseminator) any { return newDisseminator() }),
+	worksInCluster(saysDisseminatorFill, installDisseminator),
 }
 
 func alive(name string, incarnation uint32) wire.Update {
@@ -272,6 +324,7 @@ func disseminatorIsBounded(t testing.TB, newDisseminator func() swim.Disseminato
 // liveBytes returns the number of bytes of live memory.
 func liveBytes() int {
 	runtime.GC()
+	runtime.GC() // a sync.Pool keeps its content through one collection
 	var m runtime.MemStats
 	runtime.ReadMemStats(&m)
 	return int(m.HeapAlloc)
@@ -279,12 +332,13 @@ func liveBytes() int {
 
 func disseminatorDoesNotBlock(t testing.TB, newDisseminator func() swim.Disseminator) {
 	d := newDisseminator()
-	wantNoWait(t, "a call", func() {
+	calls := func() {
 		for i := range 50 {
 			d.Add(alive(fmt.Sprint("node-", i), 1))
 			d.Fill(nil, roomOf(wide, 2))
 			d.Forget(fmt.Sprint("node-", i/2))
 			d.Len()
 		}
-	})
+	}
+	inBubble(t, func(t testing.TB) { wantNoWait(t, "a call", calls) })
 }

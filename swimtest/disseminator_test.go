@@ -1,6 +1,7 @@
 package swimtest
 
 import (
+	"slices"
 	"testing"
 	"time"
 
@@ -65,7 +66,7 @@ func endless() swim.Disseminator {
 func TestBrokenDisseminators(t *testing.T) {
 	effort.Long(t)
 	like := func(s func() swim.Disseminator) func(*testing.T) func() swim.Disseminator { return always(s) }
-	catches(t, disseminatorSentences, false, []broken[func() swim.Disseminator]{
+	catches(t, disseminatorSentences, false, slices.Concat(subtleDisseminators(), []broken[func() swim.Disseminator]{
 		{
 			fault: "tokens are dropped", sentence: "Add queues an update",
 			bind: like(func() swim.Disseminator {
@@ -253,7 +254,7 @@ func TestBrokenDisseminators(t *testing.T) {
 			fault: "it is invalid", sentence: "Validate accepts a valid layer",
 			bind: like(func() swim.Disseminator { return &faultyDisseminator{validate: errBroken} }),
 		},
-	})
+	}))
 }
 
 // besideNews is a Piggyback with a second one for outdated updates.

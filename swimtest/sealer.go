@@ -13,8 +13,9 @@ import (
 // call of newSealer makes the sealer of another node in the same cluster.
 //
 // The suite finds mistakes in the use of a cipher. It cannot judge the cipher.
+// It ends with a small cluster, in which sealers see the real clock.
 func TestSealer(t *testing.T, newSealer func(t *testing.T) swim.Sealer) {
-	run(t, sealerSentences, func(t *testing.T) func() swim.Sealer {
+	runWatched(t, sealerSentences, func(t *testing.T) func() swim.Sealer {
 		return func() swim.Sealer { return newSealer(t) }
 	})
 }
@@ -82,7 +83,62 @@ var sealerSentences = []sentence[func() swim.Sealer]{
 		says:  "Its methods are called concurrently.",
 		check: sealerConcurrent,
 	},
+	{
+		name:  "Messages of any size and content open",
+		says:  saysOpen,
+		check: sealerOpensAny,
+		broad: true,
+	},
+	{
+		name:  "Messages can be lost and reordered",
+		says:  saysOpen,
+		check: sealerToleratesLoss,
+		broad: true,
+	},
+	{
+		name:  "New and restarted nodes are understood",
+		says:  saysOpen,
+		check: sealerAcceptsNewNodes,
+		broad: true,
+	},
+	{
+		name:  "A forgery does not block the real message",
+		says:  saysOpen,
+		check: sealerSurvivesForgeries,
+		broad: true,
+	},
+	{
+		name:  "Results share no memory with arguments or each other",
+		says:  saysOpen,
+		check: sealerResultsLast,
+		broad: true,
+	},
+	{
+		name:  "Spare capacity is neither trusted nor overwritten",
+		says:  saysSeal,
+		check: sealerMindsCapacity,
+		broad: true,
+	},
+	{
+		name:  "Each byte is authenticated at any size",
+		says:  saysSealer,
+		check: sealerAuthenticatesAll,
+		broad: true,
+	},
+	{
+		name:  "No nonce is used twice",
+		says:  saysSealer,
+		check: sealerVariesNonces,
+		broad: true,
+	},
+	{
+		name:  "Unsealed messages are sent only if accepted",
+		says:  "it reports whether unsealed messages are accepted, and sent.",
+		check: sealerPlainAgrees,
+		broad: true,
+	},
 	valid(func(newSealer func() swim.Sealer) any { return newSealer() }),
+	worksInCluster(saysSealer, installSealer),
 }
 
 var sampleHeader = []byte("a header")

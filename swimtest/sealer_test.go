@@ -3,15 +3,18 @@ package swimtest
 import (
 	"fmt"
 	"runtime"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
 
 	"github.com/swim-go/swim"
+	"github.com/swim-go/swim/internal/effort"
 	"github.com/swim-go/swim/security"
 )
 
 func TestGoodSealer(t *testing.T) {
+	effort.Long(t)
 	TestSealer(t, func(t *testing.T) swim.Sealer { return goodSealer(t, 1) })
 }
 
@@ -52,6 +55,7 @@ func (s *faultySealer) Overhead() int { return s.Sealer.Overhead() - s.less }
 func (s *faultySealer) Validate() error { return s.validate }
 
 func TestBrokenSealers(t *testing.T) {
+	effort.Long(t)
 	faulty := func(s faultySealer) func(*testing.T) func() swim.Sealer {
 		return func(t *testing.T) func() swim.Sealer {
 			return func() swim.Sealer {
@@ -62,7 +66,7 @@ func TestBrokenSealers(t *testing.T) {
 		}
 	}
 	var inside atomic.Int32
-	catches(t, sealerSentences, false, []broken[func() swim.Sealer]{
+	catches(t, sealerSentences, false, slices.Concat(subtleSealers(), []broken[func() swim.Sealer]{
 		{
 			fault: "each sealer has a key of its own", sentence: "A node opens messages of another node",
 			also: []string{"Seal appends to dst", "Open appends to dst", "Methods can be called concurrently"},
@@ -191,7 +195,7 @@ func TestBrokenSealers(t *testing.T) {
 			fault: "it is invalid", sentence: "Validate accepts a valid layer",
 			bind: faulty(faultySealer{validate: errBroken}),
 		},
-	})
+	}))
 }
 
 // revealing makes sealers that check the tag too late: they return the content

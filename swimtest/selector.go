@@ -15,12 +15,14 @@ import (
 // node.
 //
 // The suite adds members with metadata such as "zone=a". A selector may prefer
-// some of them, but Next has to return all, and Pick some for each purpose.
+// some of them, but Next has to return all, and Pick some for each purpose, and
+// not always the same few. The suite ends with a small cluster.
 func TestSelector(t *testing.T, newSelector func() swim.MemberSelector) {
-	run(t, selectorSentences, always(newSelector))
+	runWatched(t, selectorSentences, always(newSelector))
 }
 
 const (
+	saysSelector     = "MemberSelector chooses the members that this node communicates with."
 	saysSelectorAdd  = "Add adds a live member, or updates one after a change of its address or metadata."
 	saysSelectorNext = "Every member has to be returned again and again."
 	saysSelectorPick = "Pick appends up to n different members for the given purpose to dst, without except."
@@ -64,7 +66,7 @@ var selectorSentences = []sentence[func() swim.MemberSelector]{
 	},
 	{
 		name:  "Pick finds members for each purpose",
-		says:  "MemberSelector chooses the members that this node communicates with.",
+		says:  saysSelector,
 		check: selectorPicks,
 	},
 	{
@@ -117,12 +119,54 @@ var selectorSentences = []sentence[func() swim.MemberSelector]{
 		check: selectorRepeats,
 	},
 	{
-		name:   "No method blocks",
-		says:   "It is called once at a time and must not block.",
-		check:  selectorDoesNotBlock,
-		bubble: true,
+		name:  "No method blocks",
+		says:  "It is called once at a time and must not block.",
+		check: selectorDoesNotBlock,
+	},
+	{
+		name:  "Any live member is accepted",
+		says:  saysSelectorAdd,
+		check: selectorAcceptsAny,
+		broad: true,
+	},
+	{
+		name:  "Choices follow the latest metadata",
+		says:  saysSelectorAdd,
+		check: selectorFollowsMeta,
+		broad: true,
+	},
+	{
+		name:  "Large clusters and high refs work",
+		says:  saysSelectorNext,
+		check: selectorScales,
+		broad: true,
+	},
+	{
+		name:  "Other calls do not starve Next",
+		says:  saysSelectorNext,
+		check: selectorInterleaves,
+		broad: true,
+	},
+	{
+		name:  "Choices follow any sequence of changes",
+		says:  saysSelector,
+		check: selectorFollowsChurn,
+		broad: true,
+	},
+	{
+		name:  "Pick finds members in small clusters",
+		says:  saysSelector,
+		check: selectorPicksAmongFew,
+		broad: true,
+	},
+	{
+		name:  "Pick varies its choices",
+		says:  saysSelector,
+		check: selectorVaries,
+		broad: true,
 	},
 	valid(func(newSelector func() swim.MemberSelector) any { return newSelector() }),
+	worksInCluster(saysSelector, installSelector),
 }
 
 // purposes are those that a node calls Pick with.
@@ -138,7 +182,7 @@ func seeded(seed uint64) *rand.Rand { return rand.New(rand.NewPCG(seed, seed)) }
 // memberOf returns the member that has a ref. Another life is another process.
 func memberOf(ref wire.Ref, life int) wire.Member {
 	return wire.Member{
-		Name: fmt.Sprintf("node-%d", ref), Addr: fmt.Sprintf("127.0.0.%d:%d", ref, 7946+life),
+		Name: fmt.Sprintf("node-%d", ref), Addr: fmt.Sprintf("127.%d.%d.%d:%d", byte(ref>>16), byte(ref>>8), byte(ref), 7946+life),
 		Meta: "zone=" + string(rune('a'+(int(ref)+life)%3)), Epoch: uint64(life) + 1, State: wire.Alive,
 	}
 }
@@ -303,5 +347,5 @@ func selectorRepeats(t testing.TB, newSelector func() swim.MemberSelector) {
 
 func selectorDoesNotBlock(t testing.TB, newSelector func() swim.MemberSelector) {
 	s := newSelector()
-	wantNoWait(t, "a call", func() { play(s, 9) })
+	inBubble(t, func(t testing.TB) { wantNoWait(t, "a call", func() { play(s, 9) }) })
 }

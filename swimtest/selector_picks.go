@@ -75,3 +75,49 @@ func eachPick(s swim.MemberSelector, check func(pick)) {
 		}
 	}
 }
+
+// selectorPicksAmongFew gives a selector fewer members than it is asked for,
+// all in one zone, which may not be the one that it prefers.
+func selectorPicksAmongFew(t testing.TB, newSelector func() swim.MemberSelector) {
+	for _, meta := range []string{"zone=a", "zone=b", ""} {
+		s := checked(t, newSelector(), 16)
+		for ref := wire.Ref(1); ref <= 4; ref++ {
+			m := memberOf(ref, 0)
+			m.Meta = meta
+			s.add(ref, m)
+			when := fmt.Sprintf("if all have the metadata %q", meta)
+			for _, n := range []int{1, 3} {
+				s.wantPicks(when, n, wire.Self)
+				if ref > 1 {
+					s.wantPicks(when, n, 1)
+				}
+			}
+		}
+	}
+}
+
+// selectorVaries accepts any preference for a tenth of the members or more. A
+// node that always picks the same few is cut off from gossip, or has no relays,
+// while those are unreachable.
+func selectorVaries(t testing.TB, newSelector func() swim.MemberSelector) {
+	const members, least, calls = 60, 6, 300
+	for _, purpose := range purposes {
+		for _, n := range []int{1, 3} {
+			s := checked(t, newSelector(), 17)
+			for ref := wire.Ref(1); ref <= members; ref++ {
+				s.add(ref, memberOf(ref, 0))
+				s.pick(n, purpose, wire.Self) // it may remember the first ones
+			}
+			seen := make(map[wire.Ref]bool)
+			for i := 0; i < calls && len(seen) < least; i++ {
+				s.next()
+				for _, ref := range s.pick(n, purpose, wire.Self) {
+					seen[ref] = true
+				}
+			}
+			if len(seen) < least {
+				t.Fatalf("Pick of %d for %v chose the same %d of %d members in %d calls; leave some picks to chance", n, purpose, len(seen), members, calls)
+			}
+		}
+	}
+}

@@ -61,7 +61,7 @@ func TestBrokenSelectors(t *testing.T) {
 	like := func(s func() *faultySelector) func(*testing.T) func() swim.MemberSelector {
 		return always(func() swim.MemberSelector { return s() })
 	}
-	catches(t, selectorSentences, false, []broken[func() swim.MemberSelector]{
+	catches(t, selectorSentences, false, slices.Concat(subtleSelectors(), []broken[func() swim.MemberSelector]{
 		{
 			fault: "the twelfth member is ignored", sentence: "Next returns members after Add",
 			bind: like(func() *faultySelector {
@@ -204,7 +204,7 @@ func TestBrokenSelectors(t *testing.T) {
 			fault: "it is invalid", sentence: "Validate accepts a valid layer",
 			bind: like(func() *faultySelector { return &faultySelector{validate: errBroken} }),
 		},
-	})
+	}))
 }
 
 // countsAdds removes a member after as many calls of Remove as of Add.

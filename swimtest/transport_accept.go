@@ -38,12 +38,12 @@ func acceptsEach(t testing.TB, listen network) {
 		case in := <-b.accepted:
 			t.Cleanup(func() { _ = in.Close() })
 			name := make([]byte, 1)
-			_ = in.SetReadDeadline(time.Now().Add(patience)) // has its own sub-test
+			_ = in.SetReadDeadline(time.Now().Add(waitLimit)) // has its own sub-test
 			if _, err := io.ReadFull(in, name); err != nil {
 				t.Fatalf("Read from a stream: %v", err)
 			}
 			got = append(got, string(name))
-		case <-time.After(patience):
+		case <-time.After(waitLimit):
 			t.Fatalf("AcceptStream returned %d streams of %d", len(got), n)
 		}
 	}
@@ -68,11 +68,11 @@ func acceptAfterHangUp(t testing.TB, listen network) {
 	if _, err := out.Write([]byte("!")); err != nil {
 		t.Fatalf("Write to a stream: %v", err)
 	}
-	for late := time.After(patience); ; {
+	for late := time.After(waitLimit); ; {
 		select {
 		case in := <-b.accepted:
 			t.Cleanup(func() { _ = in.Close() })
-			_ = in.SetReadDeadline(time.Now().Add(patience)) // has its own sub-test
+			_ = in.SetReadDeadline(time.Now().Add(waitLimit)) // has its own sub-test
 			if n, _ := in.Read(make([]byte, 1)); n == 1 {
 				return
 			}

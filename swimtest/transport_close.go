@@ -65,8 +65,8 @@ func closeReleases(t testing.TB, listen network) {
 		for _, tr := range []*inbox{a, b} {
 			_ = tr.Close()
 		}
-		within(t, patience, "ReadPacket after Close", a.reading.Wait)
-		within(t, patience, "ReadPacket after Close", b.reading.Wait)
+		within(t, waitLimit, "ReadPacket after Close", a.reading.Wait)
+		within(t, waitLimit, "ReadPacket after Close", b.reading.Wait)
 	}
 	wantBack(t, "goroutines", runtime.NumGoroutine, goroutines+pairs-1)
 	wantBack(t, "open files", openFiles, files+pairs-1)
@@ -85,7 +85,7 @@ func wantBack(t testing.TB, label string, count func() int, most int) {
 	t.Helper()
 	tick := time.NewTicker(time.Millisecond)
 	defer tick.Stop()
-	for end := time.Now().Add(patience); ; <-tick.C {
+	for end := time.Now().Add(waitLimit); ; <-tick.C {
 		n := count()
 		if n <= most {
 			return
@@ -134,7 +134,7 @@ func methodsConcurrent(t testing.TB, listen network) {
 				closed.Store(true)
 			})
 		}
-		within(t, 2*patience, "a method called concurrently with Close", wg.Wait)
+		within(t, waitLimit, "a method called concurrently with Close", wg.Wait)
 		_ = b.Close()
 		if t.Failed() {
 			return

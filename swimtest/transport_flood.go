@@ -40,7 +40,7 @@ func surviveFlood(t testing.TB, listen network, limit time.Duration) {
 		_ = a.WritePacket(packets[next%len(packets)], b.Addr()) // it may return an error for a dropped packet
 		next++
 	}
-	within(t, patience, "WritePacket to a transport that is not read", func() {
+	within(t, 2*longWrite, "WritePacket to a transport that is not read", func() {
 		for start := time.Now(); next < mostWrites && time.Since(start) < writing; {
 			if write(); next%1000 == 0 {
 				time.Sleep(2 * time.Millisecond) // lets a transport with a queue send more than a few

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim"
+	"github.com/swim-go/swim/internal/unwrap"
 )
 
 const (
@@ -14,7 +15,7 @@ const (
 	saysIdentity = "Streams must have a method PeerIdentity() string."
 )
 
-var identitySentences = []sentence[network]{
+var identitySentences = guarded([]sentence[network]{
 	{
 		name:  "ReadPacketIdentity returns one name for each sender",
 		says:  saysVerified,
@@ -30,7 +31,7 @@ var identitySentences = []sentence[network]{
 		says:  saysIdentity,
 		check: identityIsConstant,
 	},
-}
+})
 
 // identityOf returns the identity with which a packet from a arrives at b.
 func identityOf(t testing.TB, a swim.Transport, b swim.IdentifyingTransport, text string) string {
@@ -78,10 +79,12 @@ func packetIdentities(t testing.TB, listen network) {
 }
 
 // identifiedConn is a stream of an IdentifyingTransport.
-type identifiedConn interface {
+type identifiedConn struct {
 	net.Conn
-	PeerIdentity() string
+	peerNamer // the stream, or one that it wraps
 }
+
+type peerNamer interface{ PeerIdentity() string }
 
 // identified opens a stream between two transports and returns both ends. It
 // skips the sub-test if the transport has no streams.
@@ -94,12 +97,12 @@ func identified(t testing.TB, listen network) (a, b *streams, out, in identified
 	}
 	a, b = openStreams(t, listen), openStreams(t, listen)
 	there, here := a.dial(t, b)
-	out, dialed := there.(identifiedConn)
-	in, accepted := here.(identifiedConn)
+	outName, dialed := unwrap.Find[peerNamer](there)
+	inName, accepted := unwrap.Find[peerNamer](here)
 	if !dialed || !accepted {
 		t.Fatalf("a dialed stream has the method PeerIdentity: %v; an accepted one: %v", dialed, accepted)
 	}
-	return a, b, out, in
+	return a, b, identifiedConn{there, outName}, identifiedConn{here, inName}
 }
 
 func streamIdentities(t testing.TB, listen network) {
@@ -127,6 +130,8 @@ func identityIsConstant(t testing.TB, listen network) {
 	echo(t, out, in, "hello")
 	check("after some bytes")
 	_ = out.SetDeadline(time.Now().Add(time.Minute))
-	_, _ = out.Close(), in.Close()
+	closing := begin(t, out.Close)
+	_ = in.Close()
+	_ = closing.wait(t, "Close of a stream")
 	check("after Close")
 }

@@ -40,7 +40,12 @@ type inbox struct {
 // open makes a transport that is read until it is closed.
 func open(t testing.TB, listen network) *inbox {
 	t.Helper()
-	b := &inbox{Transport: listen(), packets: make(chan received, 4096)}
+	return readAll(t, listen())
+}
+
+// readAll reads a transport until it is closed.
+func readAll(t testing.TB, tr swim.Transport) *inbox {
+	b := &inbox{Transport: tr, packets: make(chan received, 4096)}
 	spawn(t, &b.reading, func() {
 		for errs := 0; errs < maxErrors; errs++ {
 			p := make([]byte, largest)
@@ -66,7 +71,7 @@ func open(t testing.TB, listen network) *inbox {
 // packet.
 func (b *inbox) arrives(t testing.TB, label string, send func() error, ok func(received) bool) received {
 	t.Helper()
-	end := time.NewTimer(patience)
+	end := time.NewTimer(waitLimit)
 	defer end.Stop()
 	again := time.NewTicker(resend)
 	defer again.Stop()
@@ -83,7 +88,7 @@ func (b *inbox) arrives(t testing.TB, label string, send func() error, ok func(r
 			case <-again.C:
 				waiting = false
 			case <-end.C:
-				t.Fatalf("%s did not arrive within %v", label, patience)
+				t.Fatalf("%s did not arrive within %v", label, waitLimit)
 			}
 		}
 	}
@@ -112,7 +117,7 @@ func pattern(n int) []byte {
 // f.
 func ends[T any](t testing.TB, label string, f func() T) (result T) {
 	t.Helper()
-	within(t, patience, label, func() { result = f() })
+	within(t, waitLimit, label, func() { result = f() })
 	return result
 }
 

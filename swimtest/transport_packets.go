@@ -84,8 +84,8 @@ func readWaits(t testing.TB, listen network) {
 		if r.err != nil || r.n != len("hello") {
 			t.Fatalf("ReadPacket returned %d bytes, %v, for a packet of 5", r.n, r.err)
 		}
-	case <-time.After(patience):
-		t.Fatalf("ReadPacket did not return within %v, while packets were sent", patience)
+	case <-time.After(waitLimit):
+		t.Fatalf("ReadPacket did not return within %v, while packets were sent", waitLimit)
 	}
 }
 
@@ -155,9 +155,12 @@ func repeat(t testing.TB, f func()) (stop func()) {
 }
 
 func readReturnsSender(t testing.TB, listen network) {
-	a, b := open(t, listen), open(t, listen)
-	question := b.deliver(t, a, b.Addr(), "question")
-	a.deliver(t, b, question.from, "answer")
+	a, b, c := open(t, listen), open(t, listen), open(t, listen)
+	fromA := c.deliver(t, a, c.Addr(), "request of a").from
+	fromB := c.deliver(t, b, c.Addr(), "request of b").from
+	a.deliver(t, c, fromA, "response to a")
+	b.deliver(t, c, fromB, "response to b")
+	noteOtherSource(t, a.Transport, fromA)
 }
 
 // readWritesAddrAlike finds a sender's address in another notation, such as
@@ -183,7 +186,7 @@ func readTruncates(t testing.TB, listen network) {
 		_ = a.WritePacket([]byte(long), b.Addr())
 		_ = a.WritePacket([]byte(next), b.Addr())
 	})()
-	end := time.Now().Add(patience)
+	end := time.Now().Add(waitLimit)
 	for seen := make(map[string]bool); len(seen) < 2; {
 		if time.Now().After(end) {
 			t.Fatalf("ReadPacket into %d bytes never returned the beginning of %q", room, long)
@@ -249,7 +252,7 @@ func writeDoesNotBlock(t testing.TB, listen network) {
 	a, b := listen(), listen() // b is not read
 	p := pattern(1400)
 	var longest time.Duration
-	within(t, patience, "WritePacket to a transport that is not read", func() {
+	within(t, 2*longWrite, "WritePacket to a transport that is not read", func() {
 		start := time.Now()
 		for n := 0; n < mostWrites && time.Since(start) < writing; n++ {
 			before := time.Now()

@@ -4,34 +4,110 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"net"
-	"os"
 	"sync"
 	"testing"
 	"time"
 
 	"github.com/swim-go/swim"
+	"github.com/swim-go/swim/internal/sockerr"
 )
 
 const (
 	saysStream    = "StreamTransport is a [Transport] that also has reliable streams."
 	saysDeadlines = "Deadlines of streams must work, and RemoteAddr must give the peer's host as ReadPacket does."
+	saysTimeouts  = "A deadline also ends a blocked call, with os.ErrDeadlineExceeded, and a stream stays usable after a Read has timed out."
+	saysEOF       = "After the Close of a stream, the peer reads all that was written and then io.EOF."
+	saysHangUp    = "Close ends the blocked calls of a stream, and may be called again and concurrently."
+	saysApart     = "Streams must not hold up each other or packets."
+	saysIdle      = "The stream outlives ctx, and stays open while it is idle."
 	saysDial      = "DialStream opens a stream to an address that packets are sent to."
 	saysAccept    = "AcceptStream waits for the next incoming stream."
 	saysTemporary = "Errors are temporary unless they wrap net.ErrClosed."
 )
 
-var streamSentences = []sentence[network]{
+var streamSentences = guarded([]sentence[network]{
 	{
 		name:  "Streams are reliable",
 		says:  saysStream,
 		check: streamReliable,
 	},
 	{
+		name:  "Streams carry bytes in parts of any size",
+		says:  saysStream,
+		check: streamCarriesBytes,
+	},
+	{
+		name:  "Many streams work at a time and in a row",
+		says:  saysApart,
+		check: manyStreams,
+	},
+	{
+		name:  "A full stream holds up nothing else",
+		says:  saysApart,
+		check: fullStreamBlocksNothing,
+	},
+	{
 		name:  "Deadlines of streams work",
 		says:  saysDeadlines,
 		check: streamDeadlines,
+	},
+	{
+		name:  "A deadline ends a blocked Read",
+		says:  saysTimeouts,
+		check: deadlineInterruptsRead,
+	},
+	{
+		name:  "A deadline ends a blocked Write",
+		says:  saysTimeouts,
+		check: deadlineEndsWrite,
+	},
+	{
+		name:  "A stream works after a Read has timed out",
+		says:  saysTimeouts,
+		check: streamSurvivesDeadline,
+	},
+	{
+		name:  "A deadline can be cleared or extended",
+		says:  saysDeadlines,
+		check: deadlineIsReplaced,
+	},
+	{
+		name:  "Read and write deadlines are separate",
+		says:  saysDeadlines,
+		check: deadlinesAreSeparate,
+	},
+	{
+		name:  "Read returns io.EOF after the peer has closed",
+		says:  saysEOF,
+		check: peerCloseIsEOF,
+	},
+	{
+		name:  "Data written before Close arrives",
+		says:  saysEOF,
+		check: dataSurvivesClose,
+	},
+	{
+		name:  "Close of a stream ends a blocked Read",
+		says:  saysHangUp,
+		check: closeEndsStreamRead,
+	},
+	{
+		name:  "Close of a stream ends a blocked Write",
+		says:  saysHangUp,
+		check: closeEndsStreamWrite,
+	},
+	{
+		name:  "Close of a stream can be called again",
+		says:  saysHangUp,
+		check: streamClosesAgain,
+	},
+	{
+		name:  "CloseWrite ends one direction",
+		says:  "If streams have CloseWrite() error, it ends only the direction to the peer.",
+		check: closeWriteKeepsReading,
 	},
 	{
 		name:  "RemoteAddr returns the host that packets come from",
@@ -47,6 +123,11 @@ var streamSentences = []sentence[network]{
 		name:  "DialStream ends with its context",
 		says:  saysDial,
 		check: dialEndsWithContext,
+	},
+	{
+		name:  "DialStream to a busy peer ends and is not refused",
+		says:  saysDial,
+		check: dialBusy,
 	},
 	{
 		name:  "DialStream to a closed transport returns an error",
@@ -73,7 +154,15 @@ var streamSentences = []sentence[network]{
 		says:  saysTemporary,
 		check: closeEndsAccept,
 	},
-}
+})
+
+var idleSentences = guarded([]sentence[network]{
+	{
+		name:  "An idle stream stays open",
+		says:  saysIdle,
+		check: idleStreamStaysOpen,
+	},
+})
 
 // streams is a transport with a goroutine that accepts its streams.
 type streams struct {
@@ -108,27 +197,30 @@ func openStreams(t testing.TB, listen network) *streams {
 func (s *streams) dial(t testing.TB, b *streams) (out, in net.Conn) {
 	t.Helper()
 	out = s.dialOut(t, b)
+	return out, b.accept(t)
+}
+
+// accept returns the next stream, which is closed with the test.
+func (s *streams) accept(t testing.TB) (in net.Conn) {
+	t.Helper()
 	select {
-	case in = <-b.accepted:
-	case <-time.After(patience):
-		t.Fatalf("AcceptStream did not return the stream within %v", patience)
+	case in = <-s.accepted:
+	case <-time.After(waitLimit):
+		t.Fatalf("AcceptStream did not return the stream within %v", waitLimit)
 	}
 	t.Cleanup(func() { _ = in.Close() })
-	return out, in
+	return in
 }
 
 func (s *streams) dialOut(t testing.TB, b *streams) net.Conn {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	ctx, cancel := context.WithTimeout(t.Context(), waitLimit)
 	defer cancel()
 	out, err := s.DialStream(ctx, b.Addr())
 	if err != nil {
 		t.Fatalf("DialStream: %v", err)
 	}
 	t.Cleanup(func() { _ = out.Close() })
-	if err := out.SetDeadline(time.Now().Add(patience)); err != nil {
-		t.Fatalf("SetDeadline of a stream: %v", err)
-	}
 	return out
 }
 
@@ -158,7 +250,7 @@ func streamReliable(t testing.TB, listen network) {
 	send(in, back)
 	receive(in, there)
 	receive(out, back)
-	within(t, 2*patience, "sending over a stream", wg.Wait)
+	within(t, waitLimit, "sending over a stream", wg.Wait)
 	if t.Failed() {
 		return
 	}
@@ -178,29 +270,19 @@ func streamReliable(t testing.TB, listen network) {
 	}
 }
 
-// Without deadlines, a peer that opens a stream and sends nothing would keep it
-// open without limit.
-func streamDeadlines(t testing.TB, listen network) {
-	a, b := openStreams(t, listen), openStreams(t, listen)
-	out, in := a.dial(t, b)
-	for name, conn := range map[string]net.Conn{"dialed": out, "accepted": in} {
-		if err := conn.SetDeadline(time.Now().Add(10 * time.Millisecond)); err != nil {
-			t.Fatalf("SetDeadline of a %s stream: %v", name, err)
-		}
-		err := ends(t, "Read from a stream with a deadline", func() error {
-			_, err := conn.Read(make([]byte, 1))
-			return err
-		})
-		if !errors.Is(err, os.ErrDeadlineExceeded) {
-			t.Errorf("Read from a %s stream after its deadline: %v, want os.ErrDeadlineExceeded", name, err)
-		}
-	}
-}
-
-// A node limits the streams of each host.
+// A node calls RemoteAddr of each stream, even of a closed one, and limits the
+// streams of each host. Streams without a host, such as those of Unix sockets,
+// work and share one limit. A wrong host uses up the limit of another.
 func streamRemoteAddr(t testing.TB, listen network) {
 	a, b := openStreams(t, listen), openStreams(t, listen)
-	_, in := a.dial(t, b)
+	out, in := a.dial(t, b)
+	wantAddrs := func(when string) {
+		t.Helper()
+		if dialed, accepted := out.RemoteAddr(), in.RemoteAddr(); dialed == nil || accepted == nil {
+			t.Fatalf("RemoteAddr %s is %v for a dialed stream and %v for an accepted one; a node panics on nil", when, dialed, accepted)
+		}
+	}
+	wantAddrs("before Close")
 	packets := make(chan string, 1)
 	go safely(t, func() {
 		for range maxErrors {
@@ -213,9 +295,18 @@ func streamRemoteAddr(t testing.TB, listen network) {
 	})
 	defer repeat(t, func() { _ = a.WritePacket([]byte("hello"), b.Addr()) })()
 	from := ends(t, "ReadPacket", func() string { return <-packets })
-	if remote := in.RemoteAddr().String(); hostOf(remote) != hostOf(from) {
+	switch remote := in.RemoteAddr().String(); {
+	case hostOf(remote) == hostOf(from):
+	case hostOf(remote) == remote && net.ParseIP(remote) == nil, hostOf(from) == from:
+		t.Logf("RemoteAddr of an accepted stream is %q, but packets come from %q: "+
+			"streams with the same RemoteAddr share Limits.StreamRate, and count as those of an unknown host", remote, from)
+	default:
 		t.Errorf("RemoteAddr of an accepted stream is %q, but packets come from %q", remote, from)
 	}
+	closing := begin(t, out.Close)
+	_ = in.Close()
+	_ = closing.wait(t, "Close of a stream")
+	wantAddrs("after Close")
 }
 
 // hostOf returns addr without its port, if it has one.
@@ -240,15 +331,16 @@ func streamReachesAddr(t testing.TB, listen network) {
 func echo(t testing.TB, from, to net.Conn, text string) {
 	t.Helper()
 	got := make([]byte, len(text))
-	err := ends(t, "a few bytes over a stream", func() error {
-		if _, err := io.WriteString(from, text); err != nil {
-			return err
+	result := make(chan error, 2)
+	go safely(t, func() { _, err := io.WriteString(from, text); result <- err })
+	go safely(t, func() { _, err := io.ReadFull(to, got); result <- err })
+	for range 2 {
+		if err := pending(result).wait(t, fmt.Sprintf("sending %q over a stream", text)); err != nil {
+			t.Fatalf("sending %q over a stream: %v", text, err)
 		}
-		_, err := io.ReadFull(to, got)
-		return err
-	})
-	if err != nil || string(got) != text {
-		t.Fatalf("%q arrived over a stream as %q, %v", text, got, err)
+	}
+	if string(got) != text {
+		t.Fatalf("%q arrived over a stream as %q", text, got)
 	}
 }
 
@@ -286,5 +378,29 @@ func dialClosed(t testing.TB, listen network) {
 	})
 	if err == nil {
 		t.Error("DialStream to a closed transport returned a stream")
+	} else if sockerr.Of(err) != sockerr.Refused {
+		t.Logf("DialStream to a closed transport: %v; without syscall.ECONNREFUSED in it, nodes find a kill by probes, which takes seconds", err)
+	}
+}
+
+// A node takes a refusal as proof that the process has ended.
+func dialBusy(t testing.TB, listen network) {
+	a, busy := openStreams(t, listen), listen() // it accepts no streams
+	ctx, cancel := context.WithTimeout(t.Context(), quiet)
+	defer cancel()
+	var dials []pending
+	for range 8 {
+		dials = append(dials, begin(t, func() error {
+			conn, err := a.DialStream(ctx, busy.Addr())
+			if err == nil {
+				t.Cleanup(func() { _ = conn.Close() })
+			}
+			return err
+		}))
+	}
+	for _, d := range dials {
+		if err := d.wait(t, "DialStream to a peer that does not call AcceptStream, after the end of ctx,"); sockerr.Of(err) == sockerr.Refused {
+			t.Fatalf("DialStream to a living peer that does not call AcceptStream: %v", err)
+		}
 	}
 }

@@ -36,7 +36,6 @@ func acceptsEach(t testing.TB, listen network) {
 	for range n {
 		select {
 		case in := <-b.accepted:
-			t.Cleanup(func() { _ = in.Close() })
 			name := make([]byte, 1)
 			_ = in.SetReadDeadline(time.Now().Add(waitLimit)) // has its own sub-test
 			if _, err := io.ReadFull(in, name); err != nil {
@@ -71,7 +70,6 @@ func acceptAfterHangUp(t testing.TB, listen network) {
 	for late := time.After(waitLimit); ; {
 		select {
 		case in := <-b.accepted:
-			t.Cleanup(func() { _ = in.Close() })
 			_ = in.SetReadDeadline(time.Now().Add(waitLimit)) // has its own sub-test
 			if n, _ := in.Read(make([]byte, 1)); n == 1 {
 				return

@@ -105,7 +105,7 @@ func methodsConcurrent(t testing.TB, listen network) {
 		var closed atomic.Bool
 		untilClosed := func(label string, call func() error) {
 			spawn(t, &wg, func() {
-				for {
+				for t.Context().Err() == nil {
 					last := closed.Load()
 					err := call()
 					if errors.Is(err, net.ErrClosed) {

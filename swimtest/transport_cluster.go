@@ -11,6 +11,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	"github.com/swim-go/swim"
 )
@@ -19,6 +20,8 @@ const (
 	// trialNodes is the size of the cluster: two remain after a leave and a
 	// kill.
 	trialNodes = 4
+	// trialRest is the time for which the cluster is left alone.
+	trialRest = 600 * time.Millisecond
 	// trialLogBytes is the maximum size of the warnings in a failure.
 	trialLogBytes = 4 << 10
 )
@@ -63,7 +66,7 @@ func tryTransport(t testing.TB, listen network, timing swim.Timing) error {
 	if len(c.nodes) < trialNodes {
 		t.Skip("a cluster needs " + strconv.Itoa(trialNodes) + " names, but listen returns transports with the same identity; only Start was tried")
 	}
-	for _, step := range []func() error{c.join, c.probe, c.announce, c.broadcast, c.send, c.leave, c.kill} {
+	for _, step := range []func() error{c.join, c.rest, c.probe, c.announce, c.broadcast, c.send, c.leave, c.kill} {
 		if err := step(); err != nil {
 			c.mu.Lock()
 			err = fmt.Errorf("%w\nthe nodes logged:\n%s", errors.Join(c.failure, err), c.log.String())
@@ -195,6 +198,12 @@ func (c *transportTrial) join() error {
 			return err
 		}
 	}
+	return nil
+}
+
+// rest lets the nodes probe and watch each other.
+func (c *transportTrial) rest() error {
+	time.Sleep(trialRest)
 	return nil
 }
 

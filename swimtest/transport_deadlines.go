@@ -1,7 +1,9 @@
 package swimtest
 
 import (
+	"cmp"
 	"errors"
+	"io"
 	"net"
 	"os"
 	"sync/atomic"
@@ -67,26 +69,23 @@ func beginRead(t testing.TB, conn net.Conn) pending {
 	})
 }
 
-// beginFill writes to a stream until Write fails. It returns when Write seems
-// to block, and reports false if the stream has taken mostUnread bytes instead.
-func beginFill(t testing.TB, conn net.Conn) (writing pending, blocks bool) {
+// beginFill writes to a stream until Write fails, and returns when it seems to
+// block. The result is nil if the stream takes mostUnread bytes instead.
+func beginFill(t testing.TB, conn net.Conn) pending {
 	var written atomic.Int64
-	writing = begin(t, func() error {
+	writing := begin(t, func() error {
 		for p := make([]byte, 32<<10); written.Load() < mostUnread; written.Add(int64(len(p))) {
-			if _, err := conn.Write(p); err != nil {
-				return err
+			if n, err := conn.Write(p); err != nil || n < len(p) {
+				return cmp.Or(err, io.ErrShortWrite)
 			}
 		}
+		t.Logf("a stream that is not read took %d MiB: a slow peer can use up the memory", mostUnread>>20)
 		return nil
 	})
 	for before := int64(-1); before != written.Load(); time.Sleep(resend) {
 		before = written.Load()
 	}
-	if written.Load() >= mostUnread {
-		t.Logf("a stream that is not read took %d MiB: a slow peer can use up the memory", mostUnread>>20)
-		return writing, false
-	}
-	return writing, true
+	return writing
 }
 
 func wantTimeout(t testing.TB, label string, call pending) {
@@ -115,7 +114,7 @@ func deadlineInterruptsRead(t testing.TB, listen network) {
 			reading := beginRead(t, conn)
 			reading.stillBlocks(t, "Read from "+end+" without data", resend)
 			s.set(t, conn, longAgo)
-			wantTimeout(t, "a blocked Read from "+end+", after "+s.name+" with a time in the past,", reading)
+			wantTimeout(t, "a blocked Read from "+end+" after "+s.name+" with a time in the past", reading)
 			wantTimeout(t, "the next Read from "+end, beginRead(t, conn))
 		})
 	}
@@ -125,9 +124,11 @@ func deadlineInterruptsRead(t testing.TB, listen network) {
 func deadlineEndsWrite(t testing.TB, listen network) {
 	for _, s := range []deadlineSetter{setBoth, setWrite} {
 		atBothEnds(t, listen, func(end string, conn, _ net.Conn) {
-			if writing, blocks := beginFill(t, conn); blocks {
-				s.set(t, conn, time.Now().Add(shortDeadline))
-				wantTimeout(t, "a blocked Write to "+end+", after "+s.name+",", writing)
+			writing := beginFill(t, conn)
+			s.set(t, conn, time.Now().Add(shortDeadline))
+			label := "a blocked Write to " + end + " after " + s.name
+			if err := writing.wait(t, label); err != nil && !errors.Is(err, os.ErrDeadlineExceeded) {
+				t.Errorf("%s: %v, want an error that wraps os.ErrDeadlineExceeded", label, err)
 			}
 		})
 	}

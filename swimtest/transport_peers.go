@@ -2,6 +2,8 @@ package swimtest
 
 import (
 	"bytes"
+	"errors"
+	"net"
 	"sync"
 	"testing"
 	"time"
@@ -57,7 +59,7 @@ func askOnce(t testing.TB, a, b *inbox, sizes [2]int, answered chan<- struct{}, 
 	begin(t, func() error {
 		from, to, addr := a, b, b.Addr()
 		for _, size := range sizes {
-			if err := from.WritePacket(pattern(size), addr); err != nil {
+			if err := from.WritePacket(pattern(size), addr); err != nil && !errors.Is(err, net.ErrClosed) { // the check may be over
 				t.Fatalf("WritePacket of the first packet to a peer, of %d bytes: %v", size, err)
 			}
 			select {
@@ -163,8 +165,8 @@ func promptNeverWaits(t testing.TB, listen network) {
 	wantQuickWrites(t, listen, promptWrite)
 }
 
-// A probe that could not be sent does not count against its target. So an error
-// that the peer causes keeps a dead member alive.
+// A probe that could not be sent does not count against its target. So errors that
+// the peer causes keep a dead member alive, unless other members relay probes.
 func badPeersHarmNoOther(t testing.TB, listen network) {
 	a, b, deaf, gone := open(t, listen), open(t, listen), listen(), listen()
 	_ = gone.Close()

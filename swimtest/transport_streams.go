@@ -183,9 +183,15 @@ func openStreams(t testing.TB, listen network) *streams {
 			if errors.Is(err, net.ErrClosed) {
 				return
 			}
-			if err == nil {
-				errs = 0
-				s.accepted <- conn
+			if err != nil {
+				continue
+			}
+			errs = 0
+			t.Cleanup(func() { _ = conn.Close() })
+			select {
+			case s.accepted <- conn:
+			case <-t.Context().Done():
+				return
 			}
 		}
 	})
@@ -200,7 +206,7 @@ func (s *streams) dial(t testing.TB, b *streams) (out, in net.Conn) {
 	return out, b.accept(t)
 }
 
-// accept returns the next stream, which is closed with the test.
+// accept returns the next stream.
 func (s *streams) accept(t testing.TB) (in net.Conn) {
 	t.Helper()
 	select {
@@ -208,7 +214,6 @@ func (s *streams) accept(t testing.TB) (in net.Conn) {
 	case <-time.After(waitLimit):
 		t.Fatalf("AcceptStream did not return the stream within %v", waitLimit)
 	}
-	t.Cleanup(func() { _ = in.Close() })
 	return in
 }
 

@@ -5,7 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"slices"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -95,9 +97,10 @@ func dialing(alter func(c *faultyConn)) func(t *testing.T) network {
 }
 
 func TestBrokenStreams(t *testing.T) {
-	catches(t, streamSentences, true, []broken[network]{
+	catches(t, streamSentences, true, slices.Concat(plantedInDeadlines, plantedInClose, plantedInLoad, []broken[network]{
 		{
 			fault: "large writes are altered", sentence: "Streams are reliable",
+			also: []string{"Data written before Close arrives", "Streams carry bytes in parts of any size"},
 			bind: dialing(func(c *faultyConn) {
 				c.write = func(p []byte) (int, error) {
 					if len(p) > 1000 {
@@ -111,8 +114,11 @@ func TestBrokenStreams(t *testing.T) {
 		{
 			fault: "the last write before Close is lost", sentence: "Streams are reliable",
 			also: []string{
-				"DialStream reaches Addr", "AcceptStream waits for a stream",
-				"AcceptStream returns each stream once", "AcceptStream works after a peer has hung up",
+				"DialStream reaches Addr", "AcceptStream waits for a stream", "AcceptStream returns each stream once",
+				"AcceptStream works after a peer has hung up", "A deadline can be cleared or extended",
+				"A full stream holds up nothing else", "A stream works after a Read has timed out", "Data written before Close arrives",
+				"Many streams work at a time and in a row", "Read and write deadlines are separate",
+				"Read returns io.EOF after the peer has closed", "Streams carry bytes in parts of any size",
 			},
 			bind: dialing(func(c *faultyConn) {
 				c.write = func(p []byte) (int, error) { // in blocks; the last one is not full
@@ -126,6 +132,10 @@ func TestBrokenStreams(t *testing.T) {
 		},
 		{
 			fault: "deadlines are ignored", sentence: "Deadlines of streams work",
+			also: []string{
+				"A deadline can be cleared or extended", "A deadline ends a blocked Read", "A deadline ends a blocked Write",
+				"A stream works after a Read has timed out",
+			},
 			bind: dialing(func(c *faultyConn) { c.timed = true }),
 		},
 		{
@@ -143,12 +153,10 @@ func TestBrokenStreams(t *testing.T) {
 		{
 			fault: "all streams go to the first address", sentence: "DialStream reaches Addr",
 			bind: streamsOf(func(_ *testing.T, s *faultyStreams) {
-				first := ""
+				var first atomic.Value
 				s.dial = func(ctx context.Context, to string) (net.Conn, error) {
-					if first == "" {
-						first = to
-					}
-					return s.Memory.DialStream(ctx, first)
+					first.CompareAndSwap(nil, to)
+					return s.Memory.DialStream(ctx, first.Load().(string))
 				}
 			}),
 		},
@@ -189,11 +197,12 @@ func TestBrokenStreams(t *testing.T) {
 		},
 		{
 			fault: "AcceptStream returns a stream that was not opened", sentence: "AcceptStream waits for a stream",
-			also: []string{"AcceptStream returns each stream once"},
+			also: []string{"AcceptStream returns each stream once", "A full stream holds up nothing else"},
 			bind: streamsOf(func(_ *testing.T, s *faultyStreams) { s.accept = impatient(s.Memory) }),
 		},
 		{
 			fault: "AcceptStream returns each stream twice", sentence: "AcceptStream returns each stream once",
+			perhaps: []string{"Many streams work at a time and in a row"},
 			bind: streamsOf(func(_ *testing.T, s *faultyStreams) {
 				var last net.Conn
 				s.accept = func() (net.Conn, error) {
@@ -206,10 +215,11 @@ func TestBrokenStreams(t *testing.T) {
 					return conn, err
 				}
 			}),
-			also: []string{"DialStream reaches Addr"},
+			also: []string{"DialStream reaches Addr", "A full stream holds up nothing else"},
 		},
 		{
 			fault: "AcceptStream fails after a peer has hung up", sentence: "AcceptStream works after a peer has hung up",
+			also: []string{"Many streams work at a time and in a row"},
 			bind: func(t *testing.T) network {
 				var hung sync.Map
 				return streamsOf(func(_ *testing.T, s *faultyStreams) {
@@ -239,7 +249,7 @@ func TestBrokenStreams(t *testing.T) {
 				}
 			}),
 		},
-	})
+	}))
 }
 
 // impatient makes an AcceptStream that waits for 20 ms and then returns a

@@ -7,6 +7,7 @@ import (
 	"net"
 	"os"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -94,7 +95,7 @@ func networkOf(alter func(t *testing.T, s *faultyTransport)) func(t *testing.T) 
 
 func TestBrokenTransports(t *testing.T) {
 	effort.Long(t)
-	catches(t, packetSentences, true, []broken[network]{
+	catches(t, packetSentences, true, append([]broken[network]{
 		{
 			fault: "large packets are altered", sentence: "Packets arrive unaltered",
 			bind: networkOf(func(_ *testing.T, s *faultyTransport) {
@@ -109,7 +110,10 @@ func TestBrokenTransports(t *testing.T) {
 		},
 		{
 			fault: "large packets arrive in two parts", sentence: "Packets arrive unaltered",
-			also: []string{"Packets of a flood arrive unaltered or not at all"},
+			also: []string{
+				"Packets of a flood arrive unaltered or not at all", "Concurrent packets arrive unaltered",
+				"The first packets to a peer arrive",
+			},
 			bind: networkOf(func(_ *testing.T, s *faultyTransport) {
 				s.write = func(p []byte, to string) error {
 					half := len(p) / 1200 * 700
@@ -123,9 +127,9 @@ func TestBrokenTransports(t *testing.T) {
 		{
 			fault: "packets are truncated after the first thousand", sentence: "Packets of a flood arrive unaltered or not at all",
 			bind: networkOf(func(_ *testing.T, s *faultyTransport) {
-				sent := 0
+				var sent atomic.Int64
 				s.write = func(p []byte, to string) error {
-					if sent++; sent > 1000 && len(p) > 1000 {
+					if sent.Add(1) > 1000 && len(p) > 1000 {
 						p = p[:1000]
 					}
 					return s.Memory.WritePacket(p, to)
@@ -147,9 +151,12 @@ func TestBrokenTransports(t *testing.T) {
 			fault: "all have one address", sentence: "Packets reach Addr",
 			also: []string{
 				"Packets arrive unaltered", "Addr does not change", "ReadPacket waits for a packet",
-				"ReadPacket copies the packet to p", "ReadPacket returns an address that reaches the sender", "ReadPacket writes addresses as Addr does",
-				"ReadPacket truncates packets larger than p", "ReadPacket works after a peer has gone",
-				"WritePacket does not retain p", "WritePacket to an unreachable peer returns no error", "Close releases all resources",
+				"ReadPacket copies the packet to p", "ReadPacket returns an address that reaches the sender",
+				"ReadPacket writes addresses as Addr does", "ReadPacket truncates packets larger than p",
+				"ReadPacket works after a peer has gone", "WritePacket does not retain p",
+				"WritePacket to an unreachable peer returns no error", "Close releases all resources",
+				"Concurrent packets arrive unaltered", "Packets reach a restarted peer", "Peers that take no packets harm no others",
+				"The first packets to a peer arrive",
 			},
 			bind: networkOf(func(_ *testing.T, s *faultyTransport) { s.addr = func() string { return "here" } }),
 		},
@@ -171,7 +178,7 @@ func TestBrokenTransports(t *testing.T) {
 			also: []string{
 				"Packets arrive unaltered", "Packets of a flood arrive unaltered or not at all", "ReadPacket copies the packet to p",
 				"ReadPacket truncates packets larger than p", "Close ends ReadPacket with net.ErrClosed",
-				"WritePacket does not retain p",
+				"WritePacket does not retain p", "The first packets to a peer arrive",
 			},
 			bind: networkOf(func(_ *testing.T, s *faultyTransport) {
 				reads := 0
@@ -209,6 +216,7 @@ func TestBrokenTransports(t *testing.T) {
 		},
 		{
 			fault: "the sender has another notation", sentence: "ReadPacket returns an address that reaches the sender",
+			also: []string{"Packets reach a restarted peer", "The first packets to a peer arrive"},
 			bind: networkOf(func(_ *testing.T, s *faultyTransport) {
 				s.read = func(p []byte) (int, string, error) {
 					n, from, err := s.Memory.ReadPacket(p)
@@ -275,6 +283,7 @@ func TestBrokenTransports(t *testing.T) {
 		},
 		{
 			fault: "a packet is sent with the next", sentence: "WritePacket does not retain p",
+			also: []string{"The first packets to a peer arrive"},
 			bind: networkOf(func(_ *testing.T, s *faultyTransport) {
 				type queued struct {
 					p  []byte
@@ -289,18 +298,22 @@ func TestBrokenTransports(t *testing.T) {
 						}
 					default:
 					}
-					waiting <- queued{p, to}
+					select {
+					case waiting <- queued{p, to}:
+					default:
+					}
 					return s.Memory.WritePacket(nil, s.Memory.Addr()+"?") // an error if it is closed
 				}
 			}),
 		},
 		{
 			fault: "WritePacket waits while the network is full", sentence: "WritePacket does not block for long",
-			bind: networkOf(func(_ *testing.T, s *faultyTransport) {
-				sent := 0
+			also: []string{"Packets of a flood arrive unaltered or not at all", "WritePacket waits for no peer"},
+			bind: networkOf(func(t *testing.T, s *faultyTransport) {
+				var sent atomic.Int64
 				s.write = func(p []byte, to string) error {
-					if sent++; sent > 1000 && len(p) > 1000 {
-						time.Sleep(15 * time.Second)
+					if sent.Add(1) > 1000 && len(p) > 1000 {
+						nap(t, 15*time.Second)
 					}
 					return s.Memory.WritePacket(p, to)
 				}
@@ -308,12 +321,13 @@ func TestBrokenTransports(t *testing.T) {
 		},
 		{
 			fault: "WritePacket waits forever when the network is full", sentence: "WritePacket does not block for long",
-			also: []string{"Packets of a flood arrive unaltered or not at all"}, // it waits there as well
+			also: []string{"Packets of a flood arrive unaltered or not at all", "WritePacket waits for no peer"}, // it waits there as well
 			bind: networkOf(func(t *testing.T, s *faultyTransport) {
-				sent, drained := 0, make(chan struct{})
+				var sent atomic.Int64
+				drained := make(chan struct{})
 				t.Cleanup(func() { close(drained) })
 				s.write = func(p []byte, to string) error {
-					if sent++; sent > 1000 && len(p) > 1000 {
+					if sent.Add(1) > 1000 && len(p) > 1000 {
 						<-drained
 					}
 					return s.Memory.WritePacket(p, to)
@@ -322,6 +336,7 @@ func TestBrokenTransports(t *testing.T) {
 		},
 		{
 			fault: "an unreachable peer is an error", sentence: "WritePacket to an unreachable peer returns no error",
+			also: []string{"Peers that take no packets harm no others"},
 			bind: amongDead(func(s *faultyTransport, dead func(string) bool) {
 				s.write = func(p []byte, to string) error {
 					if dead(to) {
@@ -394,7 +409,7 @@ func TestBrokenTransports(t *testing.T) {
 			fault: "it is invalid", sentence: "Validate accepts a valid layer",
 			bind: networkOf(func(_ *testing.T, s *faultyTransport) { s.validate = errBroken }),
 		},
-	})
+	}, plantedInPackets...))
 }
 
 // inOtherNotation makes transports whose Addr has 127.0.0.1, and whose packets

@@ -210,12 +210,12 @@ var packetSentences = guarded([]sentence[network]{
 	},
 	{
 		name:  "A prompt WritePacket never waits",
-		says:  "If it never waits for the network, a method Prompt() bool can say so",
+		says:  "Prompt() bool reports that WritePacket never waits.",
 		check: promptNeverWaits,
 	},
 	{
 		name:  "Connecting is false unless packets wait",
-		says:  "Connecting reports whether packets to an address wait for a connection that its host has accepted. It must not block.",
+		says:  "Connecting reports whether packets to an address wait for a connection that its host has accepted, as during a handshake. It must not block.",
 		check: connectingEnds,
 	},
 	{

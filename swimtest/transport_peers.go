@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"net"
+	"reflect"
 	"sync"
 	"testing"
 	"time"
@@ -159,8 +160,9 @@ func writeWaitsForNoPeer(t testing.TB, listen network) { wantQuickWrites(t, list
 
 // A node calls a prompt WritePacket in the goroutine that runs the protocol.
 func promptNeverWaits(t testing.TB, listen network) {
-	if p, ok := listen().(interface{ Prompt() bool }); !ok || !p.Prompt() {
-		t.Skip("it has no method Prompt that returns true")
+	p, ok := listen().(interface{ Prompt() bool })
+	if !ok || !unwrap.Declares(p, func(t reflect.Type) (reflect.Method, bool) { return t.MethodByName("Prompt") }) || !p.Prompt() {
+		t.Skip("it has no method Prompt of its own that returns true")
 	}
 	wantQuickWrites(t, listen, promptWrite)
 }

@@ -106,7 +106,7 @@ var streamSentences = guarded([]sentence[network]{
 	},
 	{
 		name:  "CloseWrite ends one direction",
-		says:  "If streams have CloseWrite() error, it ends only the direction to the peer.",
+		says:  "The node calls CloseWrite() error if a response is late, so that another program at that address shows itself.",
 		check: closeWriteKeepsReading,
 	},
 	{

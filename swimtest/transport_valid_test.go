@@ -62,7 +62,7 @@ func TestUnusualTransportsPass(t *testing.T) {
 		"a Close that lingers": {all, eachStream(func(t *testing.T, c *hookedConn) {
 			c.close = func() error { defer nap(t, time.Second); return c.Conn.Close() }
 		}), ""},
-		"streams that cannot be compared": {streamSentences, streamsOf(func(_ *testing.T, s *faultyStreams) {
+		"streams that cannot be compared": {all, streamsOf(func(_ *testing.T, s *faultyStreams) {
 			s.wrapStreams(func(conn net.Conn, _ bool) net.Conn { return uncomparableConn{Conn: conn} })
 		}), ""},
 		"wrapped streams with names": {identitySentences, dressed(soundNetwork, func(_ *testing.T, tr swim.Transport) swim.Transport {

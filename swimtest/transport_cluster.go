@@ -17,13 +17,13 @@ import (
 )
 
 const (
-	// trialNodes is the size of the cluster: two remain after a leave and a
-	// kill.
-	trialNodes = 4
-	// trialRest is the time for which the cluster is left alone.
-	trialRest = 600 * time.Millisecond
-	// trialLogBytes is the maximum size of the warnings in a failure.
-	trialLogBytes = 4 << 10
+	// transportNodes is the size of the cluster: two remain after a leave
+	// and a kill.
+	transportNodes = 4
+	// clusterRest is the time for which the cluster is left alone.
+	clusterRest = 600 * time.Millisecond
+	// clusterLogBytes is the maximum size of the warnings in a failure.
+	clusterLogBytes = 4 << 10
 )
 
 // errLivingFailed reports a member that was declared failed while it ran.
@@ -63,8 +63,8 @@ func tryTransport(t testing.TB, listen network, timing swim.Timing) error {
 	for i, tr := range transports {
 		c.start(swim.Config{Name: names[i], Transport: tr, Timing: timing})
 	}
-	if len(c.nodes) < trialNodes {
-		t.Skip("a cluster needs " + strconv.Itoa(trialNodes) + " names, but listen returns transports with the same identity; only Start was tried")
+	if len(c.nodes) < transportNodes {
+		t.Skip("a cluster needs " + strconv.Itoa(transportNodes) + " names, but listen returns transports with the same identity; only Start was tried")
 	}
 	for _, step := range []func() error{c.join, c.rest, c.probe, c.announce, c.broadcast, c.send, c.leave, c.kill} {
 		if err := step(); err != nil {
@@ -84,7 +84,7 @@ func tryTransport(t testing.TB, listen network, timing swim.Timing) error {
 // any, and the names of their nodes.
 func namedTransports(t testing.TB, listen network) (transports []swim.Transport, names []string) {
 	observer, identifies := listen().(swim.IdentifyingTransport)
-	for i := range trialNodes {
+	for i := range transportNodes {
 		tr, name := listen(), ""
 		if identifies {
 			name = identityOf(t, tr, observer, "the name of node "+strconv.Itoa(i))
@@ -131,7 +131,7 @@ func (c *transportTrial) start(cfg swim.Config) {
 func (c *transportTrial) Write(line []byte) (int, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.log.Len() < trialLogBytes {
+	if c.log.Len() < clusterLogBytes {
 		c.log.Write(line)
 	}
 	return len(line), nil
@@ -203,7 +203,7 @@ func (c *transportTrial) join() error {
 
 // rest lets the nodes probe and watch each other.
 func (c *transportTrial) rest() error {
-	time.Sleep(trialRest)
+	time.Sleep(clusterRest)
 	return nil
 }
 

@@ -207,7 +207,7 @@ func TestBrokenClusters(t *testing.T) {
 	const works = "A cluster works"
 	catches(t, transportClusterSentences, true, []broken[network]{
 		planted("a connection for packets ends after a moment", works,
-			dressed(young(func(_ []byte, age time.Duration) bool { return age > 300*time.Millisecond }), withoutStreams)),
+			dressed(young(func(_ []byte, age time.Duration) bool { return age > 300*time.Millisecond }), packetsOnly)),
 		planted("after a write to a dead peer all writes fail", works,
 			dressed(amongDead(func(s *faultyTransport, dead func(string) bool) {
 				var broken atomic.Bool
@@ -217,7 +217,7 @@ func TestBrokenClusters(t *testing.T) {
 					}
 					return s.Memory.WritePacket(p, to)
 				}
-			}), withoutStreams)),
+			}), packetsOnly)),
 		planted("a stream ends after 64 KiB", works, eachStream(func(_ *testing.T, c *hookedConn) {
 			total := 0
 			c.read = func(p []byte) (int, error) {
@@ -234,7 +234,7 @@ func TestBrokenClusters(t *testing.T) {
 	})
 }
 
-func withoutStreams(_ *testing.T, tr swim.Transport) swim.Transport {
+func packetsOnly(_ *testing.T, tr swim.Transport) swim.Transport {
 	return struct{ swim.Transport }{tr}
 }
 

@@ -92,7 +92,7 @@ func briefOutages(t *testing.T) network {
 	n, made := transport.NewMemoryNetwork(1), 0
 	return func() swim.Transport {
 		m := listenMemory(t, n)
-		if made++; made%(trialNodes+1) == 2 { // the first is no node
+		if made++; made%(transportNodes+1) == 2 { // the first is no node
 			go func() {
 				nap(t, 100*time.Millisecond)
 				n.Isolate(m.Addr())

@@ -39,7 +39,7 @@ var codecSentences = []sentence[func() swim.Codec]{
 	},
 	{
 		name:  "One codec decodes messages of another",
-		says:  "All nodes of a cluster use the same codec.",
+		says:  "Each node must read the format that the others write.",
 		check: codecUnderstands,
 	},
 	{
@@ -105,7 +105,7 @@ var codecSentences = []sentence[func() swim.Codec]{
 	},
 	{
 		name:  "Each value of a field survives",
-		says:  saysCodec,
+		says:  "Names, addresses and channels are UTF-8; metadata, tokens, keys and payloads are any bytes.",
 		check: preserves(valueSamples),
 		broad: true,
 	},
@@ -130,13 +130,13 @@ var codecSentences = []sentence[func() swim.Codec]{
 	},
 	{
 		name:  "Messages can be lost, repeated and reordered",
-		says:  "All nodes of a cluster use the same codec.",
+		says:  "Each message decodes by itself, in any order.",
 		check: codecIsStateless,
 		broad: true,
 	},
 	{
 		name:  "Results outlast later calls",
-		says:  saysReplace,
+		says:  "Results must not refer to memory that the codec uses again.",
 		check: codecResultsLast,
 		broad: true,
 	},

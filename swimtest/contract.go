@@ -86,9 +86,9 @@ func (s *sentence[L]) judgeWithin(t testing.TB, limit time.Duration, layer L) bo
 	}
 }
 
-// inBubble runs f in virtual time. Unlike sentence.bubble, it lets a check make
+// runInBubble runs f in virtual time. Unlike sentence.bubble, it lets a check make
 // its layers first: a goroutine that one starts would outlive the bubble.
-func inBubble(t testing.TB, f func(t testing.TB)) {
+func runInBubble(t testing.TB, f func(t testing.TB)) {
 	t.Helper()
 	if recorder, ok := t.(interface{ inBubble(func(testing.TB)) }); ok {
 		recorder.inBubble(f)

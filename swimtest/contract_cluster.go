@@ -35,7 +35,7 @@ func worksInCluster[T any](says string, install func(*swim.Config, *outside, T))
 		}
 		out := newOutside(t)
 		defer out.close()
-		inBubble(t, func(inner testing.TB) {
+		runInBubble(t, func(inner testing.TB) {
 			r := &trial{
 				t: inner, cluster: NewCluster(inner, 0, nil), panicked: t.Failed,
 				install: func(i int, cfg *swim.Config) { install(cfg, out, layers[i]) },

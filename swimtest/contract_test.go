@@ -109,7 +109,7 @@ func (w *witness) said() string {
 	return strings.Join(w.lines, "\n")
 }
 
-// inBubble runs f in a bubble, with a witness whose result becomes that of w.
+// runInBubble runs f in a bubble, with a witness whose result becomes that of w.
 func (w *witness) inBubble(f func(testing.TB)) {
 	inner := new(witness)
 	synctest.Test(w.TB.(*testing.T), func(t *testing.T) {

@@ -119,7 +119,7 @@ var disseminatorSentences = []sentence[func() swim.Disseminator]{
 	},
 	{
 		name:  "Each update is sent Limit times",
-		says:  saysDisseminatorFill,
+		says:  "Each update is sent room.Limit times, unless it is superseded, forgotten or dropped for space.",
 		check: disseminatorReachesLimit,
 		broad: true,
 	},
@@ -340,5 +340,5 @@ func disseminatorDoesNotBlock(t testing.TB, newDisseminator func() swim.Dissemin
 			d.Len()
 		}
 	}
-	inBubble(t, func(t testing.TB) { wantNoWait(t, "a call", calls) })
+	runInBubble(t, func(t testing.TB) { wantNoWait(t, "a call", calls) })
 }

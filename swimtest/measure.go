@@ -125,7 +125,7 @@ func (c *Cluster) measure() (Report, []string) {
 		victims = maxVictims
 	}
 
-	if faults := faultsOf(c.Network); faults.MaxDelay == 0 {
+	if faults := c.Network.Faults(); faults.MaxDelay == 0 {
 		defer c.Network.SetFaults(faults)
 		faults.MinDelay = hopDelay
 		c.Network.SetFaults(faults)

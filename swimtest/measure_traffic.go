@@ -4,14 +4,12 @@ import (
 	"context"
 	"errors"
 	"math"
-	"reflect"
 	"slices"
 	"sync"
 	"time"
 
 	"github.com/swim-go/swim"
 	"github.com/swim-go/swim/tags"
-	"github.com/swim-go/swim/transport"
 )
 
 // The phases of a measurement in which all members live.
@@ -112,7 +110,7 @@ func alterMeta(n *swim.Node) error {
 // falseFailures returns the number of live members that any other declares
 // failed during one window with loss.
 func (m *measurement) falseFailures() int {
-	before := faultsOf(m.Network)
+	before := m.Network.Faults()
 	defer m.Network.SetFaults(before)
 	lossy := before
 	lossy.Loss, lossy.MaxDelay = max(before.Loss, measuredLoss), max(before.MaxDelay, measuredDelay)
@@ -146,14 +144,4 @@ func (m *measurement) falseFailures() int {
 		}
 	}
 	return count
-}
-
-// faultsOf returns the argument of the last call of network.SetFaults, for
-// which a MemoryNetwork has no method.
-func faultsOf(network *transport.MemoryNetwork) transport.Faults {
-	field := reflect.ValueOf(network).Elem().FieldByName("faults").FieldByName("rest").FieldByName
-	return transport.Faults{
-		Loss: field("Loss").Float(), Duplicate: field("Duplicate").Float(), Reorder: field("Reorder").Float(),
-		MinDelay: time.Duration(field("MinDelay").Int()), MaxDelay: time.Duration(field("MaxDelay").Int()),
-	}
 }

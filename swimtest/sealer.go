@@ -91,13 +91,13 @@ var sealerSentences = []sentence[func() swim.Sealer]{
 	},
 	{
 		name:  "Messages can be lost and reordered",
-		says:  saysOpen,
+		says:  "Messages may be lost or reordered, and come from new or restarted nodes.",
 		check: sealerToleratesLoss,
 		broad: true,
 	},
 	{
 		name:  "New and restarted nodes are understood",
-		says:  saysOpen,
+		says:  "Messages may be lost or reordered, and come from new or restarted nodes.",
 		check: sealerAcceptsNewNodes,
 		broad: true,
 	},
@@ -109,7 +109,7 @@ var sealerSentences = []sentence[func() swim.Sealer]{
 	},
 	{
 		name:  "Results share no memory with arguments or each other",
-		says:  saysOpen,
+		says:  "Results share no memory with the arguments, except dst.",
 		check: sealerResultsLast,
 		broad: true,
 	},
@@ -133,7 +133,7 @@ var sealerSentences = []sentence[func() swim.Sealer]{
 	},
 	{
 		name:  "Unsealed messages are sent only if accepted",
-		says:  "it reports whether unsealed messages are accepted, and sent.",
+		says:  "It sends them only if it accepts them.",
 		check: sealerPlainAgrees,
 		broad: true,
 	},

@@ -125,7 +125,7 @@ var selectorSentences = []sentence[func() swim.MemberSelector]{
 	},
 	{
 		name:  "Any live member is accepted",
-		says:  saysSelectorAdd,
+		says:  "The member may be suspect, and have any metadata.",
 		check: selectorAcceptsAny,
 		broad: true,
 	},
@@ -155,13 +155,13 @@ var selectorSentences = []sentence[func() swim.MemberSelector]{
 	},
 	{
 		name:  "Pick finds members in small clusters",
-		says:  saysSelector,
+		says:  "It chooses at least one if there is any, and not always the same few.",
 		check: selectorPicksAmongFew,
 		broad: true,
 	},
 	{
 		name:  "Pick varies its choices",
-		says:  saysSelector,
+		says:  "It chooses at least one if there is any, and not always the same few.",
 		check: selectorVaries,
 		broad: true,
 	},
@@ -347,5 +347,5 @@ func selectorRepeats(t testing.TB, newSelector func() swim.MemberSelector) {
 
 func selectorDoesNotBlock(t testing.TB, newSelector func() swim.MemberSelector) {
 	s := newSelector()
-	inBubble(t, func(t testing.TB) { wantNoWait(t, "a call", func() { play(s, 9) }) })
+	runInBubble(t, func(t testing.TB) { wantNoWait(t, "a call", func() { play(s, 9) }) })
 }

@@ -9,10 +9,10 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/swim-go/swim"
+	"github.com/swim-go/swim/internal/repeatable"
 	"github.com/swim-go/swim/transport"
 )
 
@@ -282,7 +282,7 @@ func TestHangingTransportFails(t *testing.T) {
 		"(*faultyTransport).Close": func(_ testing.TB, listen network) { _ = listen().Close() },
 		"Close of a transport":     func(_ testing.TB, listen network) { listen() },
 	} {
-		synctest.Test(t, func(t *testing.T) {
+		repeatable.Test(t, func(t *testing.T) {
 			w, began := new(witness), time.Now()
 			observe(w, t, &guarded([]sentence[network]{{check: check}})[0], hanging)
 			took, said := time.Since(began), w.said()

@@ -6,11 +6,11 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/swim-go/swim"
 	"github.com/swim-go/swim/internal/effort"
+	"github.com/swim-go/swim/internal/repeatable"
 	"github.com/swim-go/swim/transport"
 )
 
@@ -78,7 +78,7 @@ func TestUnusualTransportsPass(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			w := new(witness)
 			for _, s := range c.sentences {
-				synctest.Test(t, func(t *testing.T) { observe(w, t, &s, c.bind) })
+				repeatable.Test(t, func(t *testing.T) { observe(w, t, &s, c.bind) })
 			}
 			if w.Failed() || !strings.Contains(w.said(), c.logs) {
 				t.Errorf("failed: %v, want a pass that logs %q; it said:\n%s", w.Failed(), c.logs, w.said())

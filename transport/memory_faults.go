@@ -100,6 +100,13 @@ func (n *MemoryNetwork) SetFaults(f Faults) {
 	n.faults.rest = f.valid()
 }
 
+// Faults returns the faults that SetFaults has set.
+func (n *MemoryNetwork) Faults() Faults {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return n.faults.rest
+}
+
 // SetLinkFaults sets the faults of one direction between two addresses.
 func (n *MemoryNetwork) SetLinkFaults(from, to string, f Faults) {
 	n.mu.Lock()

@@ -18,6 +18,7 @@ import (
 
 	"github.com/swim-go/swim"
 	"github.com/swim-go/swim/internal/effort"
+	"github.com/swim-go/swim/internal/repeatable"
 	"github.com/swim-go/swim/swimtest"
 	"github.com/swim-go/swim/transport"
 )
@@ -110,7 +111,7 @@ func call(l *Listener) (net.Conn, *httptest.ResponseRecorder) {
 }
 
 func TestConnectionsHaveNoDeadline(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	repeatable.Test(t, func(t *testing.T) {
 		l := NewListener(nil)
 		out, _ := call(l)
 		must(io.ReadFull(out, make([]byte, len(switching))))
@@ -123,7 +124,7 @@ func TestConnectionsHaveNoDeadline(t *testing.T) {
 }
 
 func TestConnectionsThatWaitAreBounded(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	repeatable.Test(t, func(t *testing.T) {
 		l := NewListener(nil)
 		var out net.Conn
 		for range maxWaiting {
@@ -190,7 +191,7 @@ func responding(response string, got chan<- *http.Request) func(context.Context,
 }
 
 func TestResponses(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	repeatable.Test(t, func(t *testing.T) {
 		for _, c := range []struct {
 			response, want string
 			refused        bool

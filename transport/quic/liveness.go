@@ -1,0 +1,202 @@
+package quic
+
+import (
+	"context"
+	"errors"
+	"net"
+	"net/netip"
+	"slices"
+	"syscall"
+	"time"
+)
+
+// No kernel closes the connections of a process that has ended. So a connection
+// notices when the peer acknowledges nothing, and takes three steps:
+//
+//  1. It knocks, to learn whether the port is closed.
+//  2. It dials anew, because a new process may have the port. A stateless reset
+//     would need a key that outlives the process.
+//  3. Much later, it ends. The peer may only be paused, and a node takes a stream
+//     that breaks for the end of its process.
+
+const (
+	// leastPatience and four round trips are the silence before a knock. A
+	// peer may delay its acknowledgement by 25 ms.
+	leastPatience = 100 * time.Millisecond
+	// stallFactor times as much silence causes a new dial. A handshake is a
+	// burden for a peer that is only busy.
+	stallFactor = 3
+	// maxSilence is the silence after which a connection ends.
+	maxSilence = 30 * time.Second
+	// keepAlive is the maximum time without traffic on a connection that has
+	// streams. Firewalls may forget a UDP flow after 30 seconds.
+	keepAlive = 25 * time.Second
+)
+
+// liveness is the part of a conn that tracks responses. Transport.mu guards it.
+type liveness struct {
+	timer       *time.Timer // calls check
+	sent        time.Time   // the last time that a response was asked for
+	since       time.Time   // the first such time without a response, or zero
+	received    uint64      // the number of QUIC packets that had arrived by then
+	unconfirmed queue       // the last packets since then
+	knocked     bool
+	stalled     bool
+}
+
+// expect notes that the peer is about to get something that it acknowledges.
+func (c *conn) expect(now time.Time) {
+	c.sent = now
+	if c.silence(now); c.since.IsZero() {
+		c.since, c.received = now, c.quic.ConnectionStats().PacketsReceived
+		c.schedule(now)
+	}
+}
+
+// silence returns the time for which a response has been due. If one has arrived,
+// it clears the state of that wait.
+func (c *conn) silence(now time.Time) time.Duration {
+	if c.since.IsZero() || c.quic.ConnectionStats().PacketsReceived != c.received {
+		c.liveness = liveness{timer: c.timer, sent: c.sent}
+		return 0
+	}
+	return max(now.Sub(c.since), 0)
+}
+
+func (c *conn) patience() time.Duration {
+	return leastPatience + 4*c.quic.ConnectionStats().SmoothedRTT
+}
+
+func (c *conn) keepAliveAt() time.Time {
+	return later(c.sent, c.used).Add(min(keepAlive, c.transport.config.IdleTimeout))
+}
+
+// idleAt returns the time at which a connection without streams is retired, or
+// ends if it is retired. In between, the last data reaches the peer.
+func (c *conn) idleAt() time.Time {
+	if c.retired {
+		return later(c.sent, c.used).Add(c.transport.config.Timeout)
+	}
+	return c.used.Add(c.transport.config.IdleTimeout)
+}
+
+// schedule sets the timer to the next time at which check has work.
+func (c *conn) schedule(now time.Time) {
+	if c.err != nil {
+		return
+	}
+	next := c.expires.Sub(now)
+	if !c.retired {
+		next = min(next, c.renewAt.Sub(now))
+	}
+	if len(c.streams) > 0 {
+		next = min(next, c.keepAliveAt().Sub(now))
+	} else {
+		next = min(next, c.idleAt().Sub(now))
+	}
+	switch silence := now.Sub(c.since); {
+	case c.since.IsZero():
+	case !c.knocked:
+		next = min(next, c.patience()-silence)
+	case !c.stalled:
+		next = min(next, stallFactor*c.patience()-silence)
+	default:
+		next = min(next, maxSilence-silence)
+	}
+	c.timer.Reset(max(next, time.Millisecond))
+}
+
+// check does all that is due on a connection.
+func (c *conn) check() {
+	t := c.transport
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	now := time.Now()
+	silence, idle := c.silence(now), len(c.streams) == 0 && !now.Before(c.idleAt())
+	switch {
+	case !now.Before(c.expires):
+		c.end(errAged)
+	case silence >= maxSilence:
+		c.end(errSilent)
+	case addrPort(c.quic.RemoteAddr()) != c.addr: // another process may get c.addr
+		c.end(errMoved)
+	case idle && c.retired:
+		c.end(errAged)
+	case idle || !c.retired && !now.Before(c.renewAt):
+		c.retire()
+	}
+	if c.err != nil {
+		return
+	}
+	if len(c.streams) > 0 && !now.Before(c.keepAliveAt()) {
+		c.ping(now)
+	}
+	if !c.knocked && silence >= c.patience() {
+		c.knocked = true
+		c.ping(now) // a stream that waits for its reader has sent nothing
+		go t.knock(c.addr, func() bool { return c.err == nil && c.silence(time.Now()) > 0 && c.knocked })
+	}
+	if !c.stalled && silence >= stallFactor*c.patience() {
+		if c.stalled = true; t.current(c.addr) == c {
+			t.redial(c.addr)
+		}
+	}
+	c.schedule(now)
+}
+
+func (c *conn) ping(now time.Time) {
+	c.pinging = true
+	c.expect(now)
+	c.wakeWriter()
+}
+
+// knock ends the dial and the connections of an address if its host reports that
+// the port is closed, and the peer is still silent by then. silent is called with
+// t.mu held.
+func (t *Transport) knock(addr netip.AddrPort, silent func() bool) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.knocks >= maxKnocks || !silent() {
+		return
+	}
+	t.knocks++
+	t.mu.Unlock()
+	closed := t.isPortClosed(addr)
+	t.mu.Lock()
+	if t.knocks--; !closed || !silent() {
+		return
+	}
+	t.noteFailure(addr, failure{at: time.Now(), refused: true})
+	if d := t.dials[addr]; d != nil && !d.answered {
+		t.endDial(d, errRefused)
+	}
+	for _, c := range slices.Clone(t.conns[addr]) {
+		c.end(errPortClosed)
+	}
+}
+
+// isPortClosed sends a byte that QUIC ignores, and waits for an ICMP error. Only a
+// connected socket gets those, so it needs one of its own.
+func (t *Transport) isPortClosed(addr netip.AddrPort) bool {
+	source := *t.socket.LocalAddr().(*net.UDPAddr)
+	source.Port = 0
+	socket, err := net.DialUDP("udp", &source, net.UDPAddrFromAddrPort(addr))
+	if err != nil {
+		return false
+	}
+	defer socket.Close()
+	defer context.AfterFunc(t.closing, func() { _ = socket.Close() })()
+	_ = socket.SetDeadline(time.Now().Add(t.config.retryTime()))
+	b := []byte{0}
+	if _, err = socket.Write(b); err == nil {
+		_, err = socket.Read(b)
+	}
+	return errors.Is(err, syscall.ECONNREFUSED)
+}
+
+func later(a, b time.Time) time.Time {
+	if a.After(b) {
+		return a
+	}
+	return b
+}

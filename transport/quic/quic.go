@@ -1,0 +1,250 @@
+// Package quic is a transport for package swim that carries packets and streams
+// over QUIC, on one UDP port and with mutual TLS. It is a module of its own, so
+// that other programs do not depend on github.com/quic-go/quic-go.
+//
+// [Listen] returns a transport for swim.Config.Transport. docs/quic.md in the
+// repository compares it with transport.TLS.
+package quic
+
+import (
+	"bytes"
+	"context"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"net"
+	"net/netip"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	quicgo "github.com/quic-go/quic-go"
+)
+
+// errClosed is allocated once, because callers may continue after Close.
+var errClosed = fmt.Errorf("swim: transport is closed: %w", net.ErrClosed)
+
+// Transport is a swim.StreamTransport and a swim.IdentifyingTransport. [Listen]
+// returns one; the zero Transport is closed. Its methods can be called
+// concurrently.
+//
+// Both sides of a connection need a certificate of the cluster's authority. The
+// addresses in certificates are not checked. Instead, the transport reports the
+// name of each peer, and a node rejects members that use another name.
+type Transport struct {
+	config   Config
+	addr     string
+	instance uint64 // tells this transport from an earlier one at its address
+	socket   *net.UDPConn
+	endpoint *quicgo.Transport
+	settings *quicgo.Config
+
+	sides       atomic.Pointer[sides]
+	onRejection atomic.Pointer[func(peer string, err error)]
+
+	closing   context.Context // ends with Close
+	end       context.CancelFunc
+	closeOnce sync.Once
+
+	inbox      chan arrival
+	inboxBytes atomic.Int64
+	backlog    chan *stream
+
+	mu         sync.Mutex                 // guards all below, and the state of each conn
+	conns      map[netip.AddrPort][]*conn // oldest first
+	dials      map[netip.AddrPort]*dial
+	failures   map[netip.AddrPort]failure
+	handshakes map[netip.Prefix]int // incoming ones, by the network of the peer
+	knocks     int
+	stats      Stats
+}
+
+// Stats has the counters of a [Transport].
+type Stats struct {
+	Connections int // open connections, of both directions
+	Handshakes  int // unfinished handshakes that peers have begun
+	Dials       int // unfinished handshakes that this side has begun
+
+	Opened   uint64 // connections that were established
+	Shed     uint64 // connections and dials that were ended to make room
+	Retries  uint64 // handshakes that first had to prove their address
+	Refused  uint64 // handshakes, connections and streams beyond a limit
+	Rejected uint64 // connections of which one side rejected the other
+
+	Unsent uint64 // packets that found a full queue, or no connection in time
+	Unread uint64 // packets that arrived while ReadPacket was behind
+}
+
+// Listen listens on c.Bind. Errors wrap transport.ErrInUse if the port is taken.
+func Listen(c Config) (*Transport, error) {
+	s, err := newSides(c.TLS)
+	if err = errors.Join(err, c.check()); err != nil {
+		return nil, err
+	}
+	socket, addr, err := bind(c.Bind)
+	if err != nil {
+		return nil, err
+	}
+	t := &Transport{
+		config: c.withDefaults(), addr: addr, instance: rand.Uint64(), socket: socket,
+		inbox: make(chan arrival, maxInboxPackets), backlog: make(chan *stream, maxBacklog),
+		conns: make(map[netip.AddrPort][]*conn), dials: make(map[netip.AddrPort]*dial),
+		failures: make(map[netip.AddrPort]failure), handshakes: make(map[netip.Prefix]int),
+	}
+	t.sides.Store(s)
+	t.settings = t.config.settings()
+	t.closing, t.end = context.WithCancel(context.Background())
+	t.endpoint = &quicgo.Transport{Conn: socket, VerifySourceAddress: t.needsRetry, ConnContext: t.beginHandshake}
+	listener, err := t.endpoint.Listen(&tls.Config{GetConfigForClient: t.serverConfig, SessionTicketsDisabled: true}, t.settings)
+	if err != nil {
+		_ = t.Close()
+		return nil, fmt.Errorf("swim: cannot listen for QUIC on %s: %v", addr, err)
+	}
+	go t.accept(listener)
+	return t, nil
+}
+
+// Addr returns the "ip:port" at which peers reach t. If t listens on all
+// addresses, it is the one that transport.ListenUDP chose when t was created.
+func (t *Transport) Addr() string { return t.addr }
+
+// ReadPacket reads the next packet into p. from is the "ip:port" that the sender
+// listens on, whichever side has opened the connection.
+func (t *Transport) ReadPacket(p []byte) (n int, from string, err error) {
+	n, from, _, err = t.ReadPacketIdentity(p)
+	return n, from, err
+}
+
+// ReadPacketIdentity is like ReadPacket, and also returns the name of the
+// sender: the result of Config.Identity for its certificate.
+func (t *Transport) ReadPacketIdentity(p []byte) (n int, from, identity string, err error) {
+	if t.closed() {
+		return 0, "", "", errClosed
+	}
+	select {
+	case a := <-t.inbox:
+		t.inboxBytes.Add(-int64(len(a.data)))
+		return copy(p, a.data), a.from, a.identity, nil
+	case <-t.closing.Done():
+		return 0, "", "", errClosed
+	}
+}
+
+// WritePacket queues a packet of up to 65,507 bytes for an "ip:port", and dials
+// it if there is no connection. It never waits for the network.
+func (t *Transport) WritePacket(p []byte, to string) error {
+	if t.closed() {
+		return errClosed
+	}
+	if len(p) > maxPacketBytes {
+		return fmt.Errorf("swim: packet too large: %d bytes, want at most %d", len(p), maxPacketBytes)
+	}
+	addr, err := t.target(to)
+	if err != nil {
+		return err
+	}
+	out := packet{bytes.Clone(p), time.Now()}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.closed() {
+		return errClosed
+	}
+	switch c := t.current(addr); {
+	case c != nil:
+		if c.send(out); c.stalled {
+			t.redial(addr)
+		}
+	case t.backsOff(addr):
+		t.stats.Unsent++
+	default:
+		t.stats.Unsent += t.dial(addr).queue.push(out, maxQueuedPackets)
+	}
+	return nil
+}
+
+// Prompt reports that WritePacket never waits.
+func (t *Transport) Prompt() bool { return true }
+
+// Connecting reports whether packets to an "ip:port" wait for a handshake in
+// which the peer has already shown a valid certificate. It is false for a peer
+// that is silent, so a dead member gains no time.
+func (t *Transport) Connecting(to string) bool {
+	if t.closed() {
+		return false
+	}
+	addr, err := t.target(to)
+	if err != nil {
+		return false
+	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	d := t.dials[addr]
+	return d != nil && d.answered
+}
+
+// SetTLS replaces Config.TLS for all new connections, for example to rotate
+// certificates. Open connections last for up to Config.MaxAge. After an error,
+// nothing has changed.
+func (t *Transport) SetTLS(c *tls.Config) error {
+	if t.closed() {
+		return errClosed
+	}
+	s, err := newSides(c)
+	if err == nil {
+		t.sides.Store(s)
+	}
+	return err
+}
+
+// OnRejection sets the function that is called when either side of a connection
+// rejects the other, for example because a certificate has expired. It is called
+// concurrently. A node sets it to log the cause.
+func (t *Transport) OnRejection(f func(peer string, err error)) { t.onRejection.Store(&f) }
+
+// Stats returns the counters since t was created, also after Close.
+func (t *Transport) Stats() Stats {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	s := t.stats
+	s.Dials = len(t.dials)
+	return s
+}
+
+// Close closes t and its streams, and tells the peers. It gives them up to 250 ms
+// to read the rest: QUIC discards unread data with its connection. Blocked and
+// later calls return an error that wraps [net.ErrClosed].
+func (t *Transport) Close() error {
+	if t.closing != nil {
+		t.closeOnce.Do(t.close)
+	}
+	return nil
+}
+
+func (t *Transport) close() {
+	t.mu.Lock()
+	t.end()
+	var all []*conn
+	for _, conns := range t.conns {
+		all = append(all, conns...)
+	}
+	t.mu.Unlock()
+	linger, cancel := context.WithTimeout(context.Background(), closeLinger)
+	defer cancel()
+	var wg sync.WaitGroup
+	for _, c := range all {
+		wg.Go(func() { c.shutDown(linger) })
+	}
+	wg.Wait()
+	_ = t.endpoint.Close()
+	_ = t.socket.Close()
+}
+
+func (t *Transport) closed() bool { return t.closing == nil || t.closing.Err() != nil }
+
+// count increments a field of t.stats.
+func (t *Transport) count(counter *uint64) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	*counter++
+}

@@ -1,0 +1,295 @@
+package quic
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"net/http/httptrace"
+	"net/netip"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	quicgo "github.com/quic-go/quic-go"
+)
+
+// DialStream opens a stream to an "ip:port", and returns when the peer has taken
+// it. The error wraps syscall.ECONNREFUSED if the host reports a closed port.
+//
+// Streams also have the methods PeerIdentity() string, Expires() time.Time and
+// CloseWrite() error.
+func (t *Transport) DialStream(ctx context.Context, to string) (net.Conn, error) {
+	if t.closed() {
+		return nil, errClosed
+	}
+	addr, err := t.target(to)
+	if err != nil {
+		return nil, err
+	}
+	ctx, cancel := context.WithTimeout(ctx, t.config.Timeout)
+	defer cancel()
+	t.presumeAccepted(ctx, addr)
+	// A connection may turn out to be that of an earlier process.
+	const attempts = 3
+	for attempt := 1; ; attempt++ {
+		var s *stream
+		c, err := t.connTo(ctx, addr)
+		if err == nil {
+			if s, err = c.openStream(ctx); err == nil {
+				return s, nil
+			}
+		}
+		switch {
+		case t.closed():
+			return nil, errClosed
+		case ctx.Err() != nil:
+			return nil, fmt.Errorf("swim: no response from %s: %w; check that it uses QUIC too, and that UDP reaches it", addr, ctx.Err())
+		case c == nil || c.quic.Context().Err() == nil && !c.hasEnded() || attempt == attempts:
+			return nil, fmt.Errorf("swim: dial %s: %w", addr, err)
+		}
+	}
+}
+
+// presumeAccepted tells a node that the host has accepted the stream, in the way
+// of a net.Dialer, unless the last dial has failed. The node then gives a silent
+// peer the time of a paused process. Nothing tells one from a vanished host here,
+// and a late verdict is better than a false one.
+func (t *Transport) presumeAccepted(ctx context.Context, addr netip.AddrPort) {
+	t.mu.Lock()
+	f, failed := t.failures[addr]
+	t.mu.Unlock()
+	if failed && time.Since(f.at) < t.config.Timeout {
+		return
+	}
+	if trace := httptrace.ContextClientTrace(ctx); trace != nil && trace.ConnectDone != nil {
+		trace.ConnectDone("udp", addr.String(), nil)
+	}
+}
+
+// connTo returns a connection to an address, and dials it if there is none or the
+// peer is silent on it.
+func (t *Transport) connTo(ctx context.Context, addr netip.AddrPort) (*conn, error) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	for err := errReplaced; ctx.Err() == nil && !t.closed(); {
+		c := t.current(addr)
+		if c != nil {
+			if c.silence(time.Now()); !c.stalled {
+				return c, nil
+			}
+		}
+		if err != nil && err != errReplaced {
+			return nil, err
+		}
+		d := t.dial(addr)
+		t.mu.Unlock()
+		select {
+		case <-d.done:
+			err = d.err
+		case <-ctx.Done():
+		}
+		t.mu.Lock()
+		if err == nil && t.current(addr) == nil { // the peer must not cause a loop of handshakes
+			return nil, errHungUp
+		}
+	}
+	return nil, errSilent
+}
+
+// AcceptStream waits for the next stream of a peer.
+func (t *Transport) AcceptStream() (net.Conn, error) {
+	if t.closed() {
+		return nil, errClosed
+	}
+	select {
+	case s := <-t.backlog:
+		return s, nil
+	case <-t.closing.Done():
+		return nil, errClosed
+	}
+}
+
+// opening is the first byte in each direction. QUIC tells the peer of a stream
+// only with its first data.
+var opening = []byte{0}
+
+func (c *conn) openStream(ctx context.Context) (*stream, error) {
+	t := c.transport
+	t.mu.Lock()
+	c.ping(time.Now()) // a dead peer frees no place for a stream
+	t.mu.Unlock()
+	q, err := c.quic.OpenStreamSync(ctx)
+	if err != nil {
+		return nil, explain(err)
+	}
+	t.mu.Lock()
+	s := c.newStream(q)
+	t.mu.Unlock()
+	stop := context.AfterFunc(ctx, func() { _ = s.Close() })
+	if _, err = s.Write(opening); err == nil {
+		_, err = s.Read(nil)
+	}
+	if !stop() {
+		err = ctx.Err()
+	}
+	if err != nil {
+		_ = s.Close()
+		return nil, err
+	}
+	return s, nil
+}
+
+// acceptStreams moves the streams of the peer to the backlog, or resets them.
+func (c *conn) acceptStreams() {
+	t := c.transport
+	for {
+		q, err := c.quic.AcceptStream(context.Background())
+		if err != nil {
+			return
+		}
+		t.mu.Lock()
+		if t.closed() || len(t.backlog) == cap(t.backlog) || q.TryWriteAll(opening) != nil {
+			t.stats.Refused++
+			q.CancelRead(codeFull)
+			q.CancelWrite(codeFull)
+		} else {
+			t.backlog <- c.newStream(q)
+		}
+		t.mu.Unlock()
+	}
+}
+
+// newStream registers a stream. The caller holds Transport.mu.
+func (c *conn) newStream(q *quicgo.Stream) *stream {
+	s := &stream{conn: c, quic: q}
+	c.streams[s] = struct{}{}
+	c.use()
+	c.schedule(c.used)
+	return s
+}
+
+func (c *conn) hasEnded() bool { return c.reason() != nil }
+
+// reason returns the reason for the end of the connection, or nil.
+func (c *conn) reason() error {
+	c.transport.mu.Lock()
+	defer c.transport.mu.Unlock()
+	return c.err
+}
+
+// stream is a QUIC stream as a net.Conn.
+type stream struct {
+	conn   *conn
+	quic   *quicgo.Stream
+	closed atomic.Bool
+
+	reading sync.Mutex
+	opened  bool // the peer's opening has been read
+
+	// quic-go forbids a Close during a Write, so CloseWrite ends the Write with
+	// a deadline, and waits for it.
+	writing   sync.Mutex
+	deadlines sync.Mutex // keeps other calls from replacing that deadline
+	finished  atomic.Bool
+}
+
+func (s *stream) Read(p []byte) (n int, err error) {
+	s.reading.Lock()
+	defer s.reading.Unlock()
+	if s.closed.Load() {
+		return 0, net.ErrClosed
+	}
+	if !s.opened {
+		if _, err := io.ReadFull(s.quic, make([]byte, len(opening))); err != nil {
+			return 0, s.explain(err, &s.closed)
+		}
+		s.opened = true
+	}
+	if len(p) > 0 {
+		n, err = s.quic.Read(p)
+	}
+	return n, s.explain(err, &s.closed)
+}
+
+func (s *stream) Write(p []byte) (int, error) {
+	s.writing.Lock()
+	defer s.writing.Unlock()
+	if s.finished.Load() {
+		return 0, net.ErrClosed
+	}
+	t := s.conn.transport
+	t.mu.Lock()
+	s.conn.expect(time.Now())
+	t.mu.Unlock()
+	n, err := s.quic.Write(p)
+	return n, s.explain(err, &s.finished)
+}
+
+// explain returns the error of a Read or Write in a direction that this side may
+// have closed.
+func (s *stream) explain(err error, closed *atomic.Bool) error {
+	switch {
+	case err == nil, err == io.EOF:
+		return err
+	case closed.Load():
+		return net.ErrClosed
+	case errors.Is(err, net.ErrClosed) && s.conn.hasEnded():
+		return s.conn.reason()
+	}
+	return explain(err)
+}
+
+// CloseWrite ends the direction to the peer, which reads io.EOF after all data.
+func (s *stream) CloseWrite() error {
+	s.deadlines.Lock()
+	s.finished.Store(true)
+	_ = s.quic.SetWriteDeadline(time.Unix(1, 0))
+	s.deadlines.Unlock()
+	s.writing.Lock()
+	defer s.writing.Unlock()
+	_ = s.quic.Close() // fails only if the peer reads no more
+	return nil
+}
+
+// Close does not wait for the peer. Data that was written is still delivered.
+func (s *stream) Close() error {
+	if s.closed.Swap(true) {
+		return nil
+	}
+	_ = s.CloseWrite()
+	s.quic.CancelRead(codeClosed)
+	c := s.conn
+	c.transport.mu.Lock()
+	defer c.transport.mu.Unlock()
+	delete(c.streams, s)
+	c.use()
+	c.schedule(c.used)
+	c.wakeWriter()
+	return nil
+}
+
+func (s *stream) SetDeadline(t time.Time) error {
+	return errors.Join(s.SetReadDeadline(t), s.SetWriteDeadline(t))
+}
+
+func (s *stream) SetReadDeadline(t time.Time) error { return s.quic.SetReadDeadline(t) }
+
+func (s *stream) SetWriteDeadline(t time.Time) error {
+	s.deadlines.Lock()
+	defer s.deadlines.Unlock()
+	if s.finished.Load() {
+		return nil
+	}
+	return s.quic.SetWriteDeadline(t)
+}
+
+func (s *stream) LocalAddr() net.Addr  { return s.conn.quic.LocalAddr() }
+func (s *stream) RemoteAddr() net.Addr { return net.UDPAddrFromAddrPort(s.conn.addr) }
+
+// PeerIdentity returns the result of Config.Identity for the peer.
+func (s *stream) PeerIdentity() string { return s.conn.identity }
+
+// Expires returns the time at which the connection of the stream ends.
+func (s *stream) Expires() time.Time { return s.conn.expires }

@@ -8,6 +8,7 @@ require (
 	github.com/hashicorp/memberlist v0.7.0
 	github.com/swim-go/swim v0.0.0-20261226102609-164c2906b530
 	github.com/swim-go/swim/memberlist v0.0.0-00010101000000-000000000000
+	github.com/swim-go/swim/transport/quic v0.0.0-00010101000000-000000000000
 )
 
 require (
@@ -17,9 +18,10 @@ require (
 	github.com/hashicorp/golang-lru v1.0.2 // indirect
 	github.com/klauspost/compress v1.20.3 // indirect
 	github.com/miekg/dns v1.1.73 // indirect
+	github.com/quic-go/quic-go v0.67.0 // indirect
 	github.com/sean-/seed v0.0.0-20170313163322-e2103e2c3529 // indirect
-	golang.org/x/crypto v0.58.0 // indirect
-	golang.org/x/net v0.60.0 // indirect
+	golang.org/x/crypto v0.60.0 // indirect
+	golang.org/x/net v0.64.0 // indirect
 )
 
 require (
@@ -36,11 +38,13 @@ require (
 	github.com/mattn/go-colorable v0.1.12 // indirect
 	github.com/mattn/go-isatty v0.0.14 // indirect
 	golang.org/x/image v0.30.0 // indirect
-	golang.org/x/sys v0.49.0 // indirect
-	golang.org/x/text v0.43.0 // indirect
+	golang.org/x/sys v0.50.0 // indirect
+	golang.org/x/text v0.44.0 // indirect
 	gonum.org/v1/plot v0.17.0
 )
 
 replace github.com/swim-go/swim => ../
 
 replace github.com/swim-go/swim/memberlist => ../memberlist
+
+replace github.com/swim-go/swim/transport/quic => ../transport/quic

@@ -37,13 +37,14 @@ const (
 	swimUDP    = "swim"
 	swimTCP    = "swim over TCP"
 	swimTLS    = "swim over TLS"
+	swimQUIC   = "swim over QUIC"
 	swimProbes = "swim by probes" // without the detection of crashes
 	swimFast   = "swim fast"      // with swim.Fast
 	memberlist = "memberlist"
 	bare       = "bare sockets" // which send a ping a second, and answer; for idle only
 )
 
-var libraries = []string{swimUDP, swimTCP, swimTLS, swimProbes, memberlist}
+var libraries = []string{swimUDP, swimTCP, swimTLS, swimQUIC, swimProbes, memberlist}
 
 // bench is the state that all experiments share.
 type bench struct {
@@ -68,13 +69,13 @@ var experiments = []experiment{
 		return b.crashes(ctx, "SIGKILL", kill, b.kills, libraries...)
 	}},
 	{"exit", func(ctx context.Context, b *bench) error {
-		return b.crashes(ctx, "exit without Leave", command("exit"), b.few(), swimUDP, swimTCP, swimTLS, memberlist)
+		return b.crashes(ctx, "exit without Leave", command("exit"), b.few(), swimUDP, swimTCP, swimTLS, swimQUIC, memberlist)
 	}},
 	{"panic", func(ctx context.Context, b *bench) error {
-		return b.crashes(ctx, "panic", command("panic"), b.few(), swimUDP, swimTCP, swimTLS, memberlist)
+		return b.crashes(ctx, "panic", command("panic"), b.few(), swimUDP, swimTCP, swimTLS, swimQUIC, memberlist)
 	}},
 	{"memory", func(ctx context.Context, b *bench) error {
-		return b.crashes(ctx, "out of memory", command("memory"), b.few(), swimUDP, swimTCP, swimTLS, memberlist)
+		return b.crashes(ctx, "out of memory", command("memory"), b.few(), swimUDP, swimTCP, swimTLS, swimQUIC, memberlist)
 	}},
 	{"close", func(ctx context.Context, b *bench) error {
 		return b.crashes(ctx, "Close without Leave", command("close"), b.few(), swimUDP)
@@ -84,10 +85,10 @@ var experiments = []experiment{
 			b.Note("host gone: skipped, because it needs Linux, ip, nft, ss, and permission to create namespaces")
 			return nil
 		}
-		return b.crashes(ctx, "host gone", vanish, b.few(), swimUDP, swimTCP, swimTLS, swimFast, memberlist)
+		return b.crashes(ctx, "host gone", vanish, b.few(), swimUDP, swimTCP, swimTLS, swimQUIC, swimFast, memberlist)
 	}},
 	{"stopped", func(ctx context.Context, b *bench) error {
-		return b.crashes(ctx, "SIGSTOP", freeze, b.few(), swimUDP, swimTCP, swimTLS, swimFast, memberlist)
+		return b.crashes(ctx, "SIGSTOP", freeze, b.few(), swimUDP, swimTCP, swimTLS, swimQUIC, swimFast, memberlist)
 	}},
 	{"pause", pauses},
 	{"alive", alive},

@@ -16,7 +16,7 @@ const paused = 2
 // seconds.
 func pauses(ctx context.Context, b *bench) error {
 	b.Title("Failures when %d processes are paused, %d times each", paused, b.few())
-	return b.each([]string{swimUDP, swimTCP, swimTLS, swimFast}, func(library string) error { return b.pausesOf(ctx, library) })
+	return b.each([]string{swimUDP, swimTCP, swimTLS, swimQUIC, swimFast}, func(library string) error { return b.pausesOf(ctx, library) })
 }
 
 func (b *bench) pausesOf(ctx context.Context, library string) error {

@@ -18,6 +18,7 @@ import (
 	measure "github.com/swim-go/swim/benchmarks/internal/cluster"
 	"github.com/swim-go/swim/benchmarks/internal/peer"
 	"github.com/swim-go/swim/transport"
+	"github.com/swim-go/swim/transport/quic"
 )
 
 // These are set in the environment of a worker: the name, the host and the library
@@ -123,9 +124,9 @@ func startNode(library, name, host string, out *output) (join func(addr string) 
 	case swimTCP:
 		cfg.Bind = ""
 		cfg.Transport, err = transport.ListenTCP(tcp)
-	case swimTLS:
+	case swimTLS, swimQUIC:
 		cfg.Bind = ""
-		cfg.Transport, err = listenTLS(name, tcp)
+		cfg.Transport, err = listenSecure(library, name, tcp)
 	case swimFast:
 		cfg.Timing = swim.Fast()
 	case swimProbes:
@@ -142,7 +143,7 @@ func startNode(library, name, host string, out *output) (join func(addr string) 
 	return func(addr string) error { return node.Join(context.Background(), addr) }, func() { _ = node.Close() }, nil
 }
 
-func listenTLS(name string, c transport.TCPConfig) (swim.Transport, error) {
+func listenSecure(library, name string, c transport.TCPConfig) (swim.Transport, error) {
 	a, err := authority.Parse(os.Getenv(authorityVariable))
 	if err != nil {
 		return nil, err
@@ -150,6 +151,9 @@ func listenTLS(name string, c transport.TCPConfig) (swim.Transport, error) {
 	certificate, err := a.Config(name)
 	if err != nil {
 		return nil, err
+	}
+	if library == swimQUIC {
+		return quic.Listen(quic.Config{Bind: c.Bind, TLS: certificate})
 	}
 	return transport.ListenTLS(transport.TLSConfig{TCPConfig: c, TLS: certificate})
 }

@@ -10,7 +10,6 @@ import (
 	quicgo "github.com/quic-go/quic-go"
 )
 
-// errFull reports a limit of this side.
 var errFull = errors.New("swim: all connections have streams; raise quic.Config.MaxConnections")
 
 // handshakeKey is the key of the function, in the context of an incoming

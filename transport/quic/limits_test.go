@@ -87,10 +87,11 @@ func TestHalfOpenHandshakesAreBounded(t *testing.T) {
 func TestHandshakesOfAllHostsAreBounded(t *testing.T) {
 	b := listen(t, "b")
 	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
 	for i := range 2 * maxHandshakes {
 		peer := &quicgo.ClientInfo{RemoteAddr: &net.UDPAddr{IP: net.IPv4(127, 1, byte(i>>8), byte(i))}}
 		if _, err := b.beginHandshake(ctx, peer); (err == nil) != (i < maxHandshakes) {
-			t.Errorf("handshake %d: %v", i, err)
+			t.Fatalf("handshake %d: %v", i, err)
 		}
 	}
 	cancel()
@@ -127,8 +128,8 @@ func TestConnectionWithoutHelloEnds(t *testing.T) {
 func TestSilentConnectionsAreBounded(t *testing.T) {
 	const limit = 20
 	a, b := listen(t, "a"), listen(t, "b", func(c *Config) { c.MaxConnections = limit })
-	deliver(t, a, b, "hello")
-	working := a.conns[netip.MustParseAddrPort(b.Addr())]
+	_, in := pipe(t, a, b)
+	_ = in.Close()
 	before := heap()
 	for range 15 * limit {
 		_, vanish := connectSilently(t, b, true)
@@ -137,8 +138,8 @@ func TestSilentConnectionsAreBounded(t *testing.T) {
 	if s := b.Stats(); s.Connections > limit || s.Shed == 0 {
 		t.Errorf("%+v", s)
 	}
-	if len(working) > 0 && working[0].hasEnded() {
-		t.Error("silent connections have displaced one that carries packets")
+	if in.(*stream).conn.hasEnded() {
+		t.Error("silent connections have displaced one that was used")
 	}
 	wantHeap(t, before, limit*400<<10)
 }
@@ -169,7 +170,11 @@ func TestUnacceptedStreamsAreBounded(t *testing.T) {
 				continue
 			}
 			taken++
-			n, _ := out.Write(data[:firstWindow-len(opening)])
+			_ = out.SetWriteDeadline(time.Now().Add(patience))
+			n, err := out.Write(data[:firstWindow-len(opening)])
+			if err != nil {
+				t.Fatalf("unread streams block another: %v", err)
+			}
 			_ = out.SetWriteDeadline(time.Now().Add(time.Millisecond))
 			more, _ := out.Write(data)
 			written += n + more

@@ -126,7 +126,7 @@ func TestFiveProcesses(t *testing.T) {
 	paused, leaving, killed := all[2], all[3], all[4]
 
 	must(0, paused.Process.Signal(syscall.SIGSTOP))
-	<-time.After(4500 * time.Millisecond) // longer than a vanished host lasts over UDP
+	<-time.After(4500 * time.Millisecond) // a silent member fails sooner without PauseGrace
 	must(0, paused.Process.Signal(syscall.SIGCONT))
 
 	killed.kill()

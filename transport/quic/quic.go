@@ -25,9 +25,9 @@ import (
 // errClosed is allocated once, because callers may continue after Close.
 var errClosed = fmt.Errorf("swim: transport is closed: %w", net.ErrClosed)
 
-// Transport is a swim.StreamTransport and a swim.IdentifyingTransport. [Listen]
-// returns one; the zero Transport is closed. Its methods can be called
-// concurrently.
+// Transport is a swim.StreamTransport, a swim.ConnectingTransport and a
+// swim.IdentifyingTransport. [Listen] returns one; the zero Transport is closed.
+// Its methods can be called concurrently.
 //
 // Both sides of a connection need a certificate of the cluster's authority. The
 // addresses in certificates are not checked. Instead, the transport reports the

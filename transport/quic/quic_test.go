@@ -9,12 +9,12 @@ import (
 	"go/token"
 	"io"
 	"net"
+	"net/http/httptrace"
 	"net/netip"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
-	"sync/atomic"
 	"syscall"
 	"testing"
 	"time"
@@ -25,13 +25,22 @@ import (
 )
 
 var (
-	_ swim.StreamTransport      = (*Transport)(nil)
-	_ swim.IdentifyingTransport = (*Transport)(nil)
+	_ swim.StreamTransport                 = (*Transport)(nil)
+	_ swim.IdentifyingTransport            = (*Transport)(nil)
+	_ interface{ Connecting(string) bool } = (*Transport)(nil)
 )
 
 func TestContract(t *testing.T) {
-	var made atomic.Int64
-	swimtest.TestTransport(t, func(t *testing.T) swim.Transport { return listen(t, fmt.Sprint("node", made.Add(1))) })
+	made, last := 0, new(Transport)
+	swimtest.TestTransport(t, func(t *testing.T) swim.Transport {
+		made++
+		last = listen(t, fmt.Sprint("node", made), func(c *Config) {
+			if made > 1 && last.closed() && strings.Contains(t.Name(), "restart") {
+				c.Bind = last.Addr()
+			}
+		})
+		return last
+	})
 }
 
 // The compiler would allow them, because the path of this module is below the
@@ -255,6 +264,25 @@ func TestSilentPeer(t *testing.T) {
 	c.check()
 	if _ = watch.SetDeadline(time.Now().Add(patience)); readErr(watch) != errSilent {
 		t.Errorf("after a long silence: %v", readErr(watch))
+	}
+}
+
+func TestOnlyASilentPeerCountsAsAccepted(t *testing.T) {
+	t.Parallel()
+	a := listen(t, "a")
+	accepted := func(to string) (told bool) {
+		trace := &httptrace.ClientTrace{ConnectDone: func(_, addr string, err error) { told = addr == to && err == nil }}
+		ctx, cancel := context.WithTimeout(httptrace.WithClientTrace(t.Context(), trace), 10*time.Millisecond)
+		defer cancel()
+		_, _ = a.DialStream(ctx, to)
+		return told
+	}
+	if !accepted(silentSocket(t, "127.0.0.1:0").LocalAddr().String()) {
+		t.Error("a paused process gets no grace")
+	}
+	foreign := listen(t, "b", func(c *Config) { c.TLS = newAuthority().config("b") })
+	if _, err := dialStream(t, a, foreign.Addr()); err == nil || accepted(foreign.Addr()) {
+		t.Error("a rejected process counts as paused")
 	}
 }
 

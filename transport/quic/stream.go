@@ -46,7 +46,7 @@ func (t *Transport) DialStream(ctx context.Context, to string) (net.Conn, error)
 			return nil, errClosed
 		case ctx.Err() != nil:
 			return nil, fmt.Errorf("swim: no response from %s: %w; check that it uses QUIC too, and that UDP reaches it", addr, ctx.Err())
-		case c == nil || c.quic.Context().Err() == nil && !c.hasEnded() || attempt == attempts:
+		case c == nil || !c.hasEnded() || attempt == attempts:
 			return nil, fmt.Errorf("swim: dial %s: %w", addr, err)
 		}
 	}
@@ -122,7 +122,7 @@ func (c *conn) openStream(ctx context.Context) (*stream, error) {
 	t.mu.Unlock()
 	q, err := c.quic.OpenStreamSync(ctx)
 	if err != nil {
-		return nil, explain(err)
+		return nil, c.explain(err)
 	}
 	t.mu.Lock()
 	s := c.newStream(q)
@@ -170,12 +170,22 @@ func (c *conn) newStream(q *quicgo.Stream) *stream {
 	return s
 }
 
-func (c *conn) hasEnded() bool { return c.reason() != nil }
-
-// reason returns the reason for the end of the connection, or nil.
-func (c *conn) reason() error {
+func (c *conn) hasEnded() bool {
 	c.transport.mu.Lock()
 	defer c.transport.mu.Unlock()
+	return c.err != nil
+}
+
+// explain returns the error of a call on the connection or one of its streams.
+// If the connection has ended, that is its first reason, and no later call gets
+// the connection.
+func (c *conn) explain(err error) error {
+	if !errors.Is(err, net.ErrClosed) {
+		return explain(err)
+	}
+	c.transport.mu.Lock()
+	defer c.transport.mu.Unlock()
+	c.end(explain(err))
 	return c.err
 }
 
@@ -235,10 +245,8 @@ func (s *stream) explain(err error, closed *atomic.Bool) error {
 		return err
 	case closed.Load():
 		return net.ErrClosed
-	case errors.Is(err, net.ErrClosed) && s.conn.hasEnded():
-		return s.conn.reason()
 	}
-	return explain(err)
+	return s.conn.explain(err)
 }
 
 // CloseWrite ends the direction to the peer, which reads io.EOF after all data.

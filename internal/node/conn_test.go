@@ -2,6 +2,7 @@ package node_test
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net"
 	"os"
@@ -80,6 +81,7 @@ type (
 	// buffered passes its last bytes on in Close.
 	buffered struct {
 		net.Conn
+		t    *testing.T
 		rest []byte
 	}
 )
@@ -105,7 +107,9 @@ func (b *buffered) Write(p []byte) (int, error) {
 
 func (b *buffered) Close() error {
 	if len(b.rest) > 0 {
-		_, _ = b.Conn.Write(b.rest)
+		if _, err := b.Conn.Write(b.rest); errors.Is(err, os.ErrDeadlineExceeded) {
+			b.t.Error("a deadline keeps Close from writing")
+		}
 	}
 	return b.Conn.Close()
 }
@@ -118,7 +122,7 @@ func TestAnyStreamWorks(t *testing.T) {
 		"incomparable":  {func(_ *testing.T, c net.Conn) net.Conn { return incomparable{c, nil} }, time.Second},
 		"no RemoteAddr": {func(_ *testing.T, c net.Conn) net.Conn { return anonymous{c} }, time.Second},
 		"empty reads":   {func(_ *testing.T, c net.Conn) net.Conn { return &hesitant{Conn: c} }, time.Second},
-		"buffered":      {func(_ *testing.T, c net.Conn) net.Conn { return &buffered{Conn: c} }, time.Second},
+		"buffered":      {func(t *testing.T, c net.Conn) net.Conn { return &buffered{Conn: c, t: t} }, time.Second},
 		"endless Close": {func(t *testing.T, c net.Conn) net.Conn { return lingering{c, func() { <-t.Context().Done() }} }, 15 * time.Second},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -86,7 +86,7 @@ func (u *unopened) read(r io.Reader, addr string, interrupt func(), limit int) (
 func (f *unopenedFrame) fill(r io.Reader) error {
 	for read := 0; read < f.size; {
 		at := read % chunkBytes
-		if at == 0 {
+		if read == len(f.chunks)*chunkBytes { // a Read may return nothing
 			if !f.reserve() {
 				return errCrowded
 			}

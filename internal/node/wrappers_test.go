@@ -280,6 +280,15 @@ type restartingProxy struct {
 	conns sync.Map
 }
 
+func (p *restartingProxy) restart(outage time.Duration) {
+	p.down.Store(true)
+	for conn := range p.conns.Range {
+		_ = conn.(net.Conn).Close()
+	}
+	time.Sleep(outage)
+	p.down.Store(false)
+}
+
 type behindProxy struct {
 	*transport.Memory
 	p *restartingProxy
@@ -325,23 +334,24 @@ func TestProxyRestartFailsNoMember(t *testing.T) {
 		"Connecting": func(p behindProxy) swim.Transport { return connecting{p} },
 	} {
 		t.Run(name, func(t *testing.T) {
-			bubble(t, func(t *testing.T, _ network) {
-				p := new(restartingProxy)
-				c := wrappedCluster(t, 5, func(m *transport.Memory) swim.Transport { return wrap(behindProxy{m, p}) })
-				p.down.Store(true)
-				for conn := range p.conns.Range {
-					_ = conn.(net.Conn).Close()
-				}
-				time.Sleep(300 * time.Millisecond)
-				p.down.Store(false)
-				time.Sleep(20 * time.Second)
-				if got := c.Nodes[0].Stats().Changes[swim.EventFailed]; got != 0 {
-					t.Errorf("%d failures of a living member", got)
-				}
-				if took := timeToKnow(c, c.Kill, 3); took > 5*time.Second {
-					t.Errorf("a kill was known after %v", took)
-				}
-			})
+			for _, size := range []int{2, 3, 5} {
+				bubble(t, func(t *testing.T, _ network) {
+					p := new(restartingProxy)
+					c := wrappedCluster(t, size, func(m *transport.Memory) swim.Transport { return wrap(behindProxy{m, p}) })
+					for range 10 {
+						p.restart(300 * time.Millisecond)
+						time.Sleep(20130 * time.Millisecond) // at another point of a period
+					}
+					for _, n := range c.Nodes {
+						if got := n.Stats().Changes[swim.EventFailed]; got != 0 {
+							t.Errorf("%s of %d saw %d failures of living members", n.Local().Name, size, got)
+						}
+					}
+					if took := timeToKnow(c, c.Kill, size-1); took > 5*time.Second {
+						t.Errorf("a kill among %d was known after %v", size, took)
+					}
+				})
+			}
 		})
 	}
 }

@@ -66,7 +66,7 @@ func (c *narrowCluster) start(meta string) {
 		}
 		cfg.Transport = narrowed{memory, func(bytes int, to string) bool { return c.drops(bytes, name, to) }}
 		if !c.streams {
-			cfg.Transport = streamless{cfg.Transport}
+			cfg.Transport = struct{ swim.Transport }{cfg.Transport}
 		}
 		cfg.Meta, cfg.Logger = meta, slog.New(slog.NewTextHandler(c, &slog.HandlerOptions{Level: slog.LevelWarn}))
 		cfg.Delegate = swim.DelegateFuncs{
@@ -88,6 +88,9 @@ func (c *narrowCluster) start(meta string) {
 func (c *narrowCluster) Write(line []byte) (int, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	if !c.streams && strings.Contains(string(line), "method=DialStream") { // hidden on purpose
+		return len(line), nil
+	}
 	return c.log.Write(line)
 }
 
@@ -294,8 +297,3 @@ func TestLossIsNoNarrowPath(t *testing.T) {
 		}
 	})
 }
-
-// streamless has no streams on purpose, so Start does not warn of it.
-type streamless struct{ swim.Transport }
-
-func (streamless) Unwrap() any { return nil }

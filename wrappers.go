@@ -23,8 +23,9 @@ type (
 )
 
 const (
-	passOn     = "give the wrapper that method, or embed a type that has it"
-	sayWrapped = "give the wrapper a method Unwrap() any that returns the layer in it, or nil if it wraps none"
+	passOn        = "give the wrapper that method, or embed a type that has it"
+	sayWrapped    = "give the wrapper a method Unwrap() any that returns the layer in it, or nil if it wraps none"
+	sayNeighbours = "give the wrapper that method; it returns true, or false if the selector has to choose each member"
 )
 
 // hidden returns the optional methods that have no effect because of a wrapper.
@@ -35,7 +36,8 @@ func (c *Config) hidden(t Transport) (all []node.Hidden) {
 		}
 	}
 	if !node.IsGuest(t) { // its sockets are no wrapped layer
-		note(hides[IdentifyingTransport](t), "Transport", "ReadPacketIdentity", "the names in packets are not checked", passOn)
+		note(hides[IdentifyingTransport](t), "Transport", "ReadPacketIdentity",
+			"a member can use the name of another one: only streams with a method PeerIdentity are checked", passOn)
 		note(hides[StreamTransport](t), "Transport", "DialStream",
 			"a crash takes seconds to detect, and payloads have to fit into a packet", passOn)
 		note(loses[ConnectingTransport](t), "Transport", "Connecting", "the restart of a proxy can fail a living member", sayWrapped)
@@ -47,8 +49,9 @@ func (c *Config) hidden(t Transport) (all []node.Hidden) {
 	note(hides[stager](c.Sealer), "Sealer", "Plain", "stages have no effect, and only sealed packets pass", passOn)
 	note(hides[StateDelegate](c.Delegate), "Delegate", "LocalState", "no state is exchanged", passOn)
 	note(hides[PingDelegate](c.Delegate), "Delegate", "NotifyPing", "it is never called", passOn)
-	note(losesNeighbours(c.Selector), "Selector", "Neighbours", "a member can wait many intervals for a probe",
-		"give the wrapper a method Neighbours() bool that returns true, or false if it has to choose each probe")
+	probes, news := losesNeighbours(c.Selector)
+	note(probes, "Selector", "Neighbours", "a member can wait many intervals for a probe", sayNeighbours)
+	note(news, "Selector", "NeighbourGossip", "news takes longer to reach the last member", sayNeighbours)
 	const unchecked = "its settings are not checked"
 	note(loses[validator](t), "Transport", "Validate", unchecked, sayWrapped)
 	note(loses[validator](c.Codec), "Codec", "Validate", unchecked, sayWrapped)
@@ -101,11 +104,17 @@ func neighbours(s MemberSelector) (probes, news bool) {
 	return hasProbes && p.Neighbours(), hasNews && g.NeighbourGossip()
 }
 
-// losesNeighbours reports whether s wraps a selector with neighbours, and does
-// not say whether it wants them.
-func losesNeighbours(s MemberSelector) bool {
-	_, says := unwrap.Find[neighbourProber](s)
-	has, _ := neighbours(s)
-	return !says && !has &&
-		(unwrap.Holds[*selector.RoundRobin](s) || unwrap.Holds[*selector.Zoned](s) || unwrap.Holds[neighbourProber](s))
+// losesNeighbours reports for probes and for news whether s wraps a selector
+// that has neighbours, and does not say whether it wants them.
+func losesNeighbours(s MemberSelector) (probes, news bool) {
+	switch s.(type) {
+	case *selector.RoundRobin, *selector.Zoned:
+		return false, false
+	}
+	_, saysProbes := unwrap.Find[neighbourProber](s)
+	_, saysNews := unwrap.Find[neighbourTeller](s)
+	zoned := unwrap.Holds[*selector.Zoned](s)
+	roundRobin := !zoned && unwrap.Holds[*selector.RoundRobin](s) // a Zoned has one
+	return !saysProbes && (roundRobin || zoned || unwrap.Holds[neighbourProber](s)),
+		!saysNews && (roundRobin || unwrap.Holds[neighbourTeller](s))
 }

@@ -29,8 +29,9 @@ func newZoned(zone string) *zoned {
 	return &zoned{zone: zone, zones: make(map[wire.Ref]string)}
 }
 
-// Neighbours keeps the probes on a ring that a bare RoundRobin gets.
-func (z *zoned) Neighbours() bool { return true }
+// Probes use the ring, as with a bare RoundRobin. Gossip would cross zones there.
+func (z *zoned) Neighbours() bool      { return true }
+func (z *zoned) NeighbourGossip() bool { return false }
 
 // Add is also called when the metadata of a member changes, and so its zone.
 func (z *zoned) Add(ref wire.Ref, m wire.Member, rng *rand.Rand) {

@@ -49,9 +49,15 @@ func (m *Machine) applyClaim(u *wire.Update, fromList, spread bool) {
 		}
 		return
 	}
+	if !m.table.row(ref).sameIdentity(&claim) && !m.admits(&claim) {
+		return
+	}
+	// The next process shows that the one which was said to have left is gone.
+	if s := m.suspicions.of(ref); s != nil && s.departed && claim.Epoch > before.Epoch {
+		m.markFailed(s)
+	}
 	switch {
-	case !m.table.row(ref).sameIdentity(&claim) && !m.admits(&claim):
-	case protocol.Live(before.State) && m.doubtsDeparture(&claim):
+	case protocol.Live(m.table.row(ref).state) && m.doubtsDeparture(&claim):
 		m.suspectDeparture(ref, &claim, spread)
 	case m.checkVerdict(ref, &claim, spread):
 	default:

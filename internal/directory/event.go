@@ -66,6 +66,9 @@ type Change struct {
 	before, after wire.Member
 	reason        protocol.Reason
 	by            string
+	// left reports that the process of before has left, which after no longer
+	// shows if the next one has joined.
+	left bool
 	// about is the kind of an event about this node itself, or 0. Then after
 	// is the member of the event.
 	about EventKind
@@ -164,9 +167,13 @@ func appendDiff(events []Event, c *Change) []Event {
 	}
 	if known && protocol.Live(a.State) && a.Epoch != b.Epoch {
 		ended := *b
-		ended.State = wire.Failed
-		tell(EventFailed, ended, protocol.Restarted, "")
-		known = false
+		if known = false; c.left {
+			ended.State = wire.Left
+			tell(EventLeft, ended, protocol.Announced, "")
+		} else {
+			ended.State = wire.Failed
+			tell(EventFailed, ended, protocol.Restarted, "")
+		}
 	}
 	switch {
 	case !known && !protocol.Live(a.State):

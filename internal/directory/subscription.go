@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 
 	"github.com/swim-go/swim/internal/protocol"
+	"github.com/swim-go/swim/wire"
 )
 
 // Subscription holds the changes that one reader has not been told of yet: at
@@ -174,6 +175,7 @@ func (s *Subscription) note(c Change) {
 	if waits {
 		earlier := e.Value.(*Change)
 		c.before, c.first = earlier.before, earlier.first
+		c.left = earlier.left || earlier.after.State == wire.Left && earlier.after.Epoch == c.before.Epoch
 	}
 	switch telling := c.tells(waits && c.about == 0); {
 	case waits && c.about != e.Value.(*Change).about:

@@ -130,7 +130,8 @@ func TestSubscribersHearSoundStories(t *testing.T) {
 			// The life that a restart ended, and a member that is
 			// forgotten since.
 			m, known := d.Member(e.Member.Name)
-			past := e.Kind == EventFailed && e.Restarted || !known && !protocol.Live(e.Member.State)
+			past := e.Kind == EventFailed && e.Restarted || e.Kind == EventLeft && i+1 < len(events) && events[i+1].Restarted ||
+				!known && !protocol.Live(e.Member.State)
 			if !past && m != e.Member {
 				t.Fatalf("event %+v, and the directory says %+v", e, m)
 			}

@@ -185,7 +185,7 @@ type (
 // errUnidentified reports a Transport that verifies the names in packets only.
 // Its streams fail, instead of accepting any name.
 var errUnidentified = errors.New("swim: the Transport has a method ReadPacketIdentity, but its streams have no method " +
-	"PeerIdentity; add it, or a method Unwrap() any that returns the stream in them")
+	"PeerIdentity; add that, or Unwrap() any to a wrapper of streams, or remove ReadPacketIdentity if it verifies no name")
 
 // checkIdentity returns an error if the name of a peer has to be checked, and a
 // stream cannot tell it.

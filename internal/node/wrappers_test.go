@@ -130,9 +130,13 @@ func TestStartNamesHiddenMethods(t *testing.T) {
 		"StateDelegate":        {swim.Config{Delegate: struct{ swim.Delegate }{statefulDelegate{}}}, "LocalState"},
 		"bare Zoned":           {swim.Config{Selector: zoned}, ""},
 		"Zoned":                {swim.Config{Selector: struct{ swim.MemberSelector }{zoned}}, "Neighbours"},
-		"RoundRobin":           {swim.Config{Selector: new(struct{ selector.RoundRobin })}, "Neighbours"},
-		"no neighbours":        {swim.Config{Selector: new(ownRing)}, ""},
-		"Random":               {swim.Config{Selector: new(struct{ selector.Random })}, ""},
+		"RoundRobin":           {swim.Config{Selector: new(struct{ selector.RoundRobin })}, "Neighbours NeighbourGossip"},
+		"Delegate in a field": {swim.Config{Delegate: struct {
+			swim.DelegateFuncs
+			next swim.Delegate
+		}{next: statefulDelegate{}}}, "LocalState"},
+		"no neighbours": {swim.Config{Selector: new(ownRing)}, ""},
+		"Random":        {swim.Config{Selector: new(struct{ selector.Random })}, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			text := warningsOf(t, test.cfg)

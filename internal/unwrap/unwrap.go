@@ -43,23 +43,25 @@ func Find[T, L any](layer L) (T, bool) {
 	return *new(T), false
 }
 
-// Holds reports whether a T is in the chain, or in any field of its innermost
-// layer. Such a field may serve another purpose than to be wrapped, so the
+// Holds reports whether a T is in the chain, or in any field of one of its
+// layers. Such a field may serve another purpose than to be wrapped, so the
 // result is good for a warning only. A method Unwrap ends the guessing.
 func Holds[T, L any](layer L) bool {
 	queue := []L{layer}
 	for i := 0; i < min(len(queue), maxLayers); i++ {
-		var last any
-		for l := range Chain(queue[i]) {
-			last = l
-			if _, ok := last.(T); ok {
-				return true
-			}
+		l, ok := as[L](queue[i])
+		if !ok {
+			continue
 		}
-		if _, told := last.(unwrapper); !told {
-			queue = append(queue, fields[L](last, func(f reflect.StructField) bool {
+		if _, is := any(l).(T); is {
+			return true
+		}
+		if _, tells := any(l).(unwrapper); !tells {
+			queue = append(queue, fields[L](l, func(f reflect.StructField) bool {
 				return f.Type.Kind() == reflect.Interface && f.Type.NumMethod() > 0 || implements[L](f.Type)
 			})...)
+		} else if wrapped, ok := inner(l); ok {
+			queue = append(queue, wrapped)
 		}
 	}
 	return false

@@ -3,7 +3,6 @@ package transport
 import (
 	"context"
 	"crypto/tls"
-	"crypto/x509"
 	"errors"
 	"fmt"
 	"math/rand/v2"
@@ -29,14 +28,11 @@ type TLS struct{ TCP }
 // ListenTLS listens like [ListenTCP]. TCPConfig.Timeout includes the TLS
 // handshake.
 func ListenTLS(c TLSConfig) (*TLS, error) {
-	k := &credentials{identify: c.Identity, maxAge: c.MaxAge}
-	if k.identify == nil {
-		k.identify = firstDNSName
-	}
+	k := &credentials{MutualTLS: MutualTLS{Identity: c.Identity}, maxAge: c.MaxAge}
 	if k.maxAge == 0 {
 		k.maxAge = time.Hour
 	}
-	err := k.use(c.TLS)
+	err := k.SetTLS(c.TLS)
 	if c.MaxAge < 0 {
 		err = errors.Join(err, fmt.Errorf("%w: MaxAge is %v: want more than 0, or 0 for the default", errConfig, c.MaxAge))
 	}
@@ -66,7 +62,7 @@ func (t *TLS) SetTLS(c *tls.Config) error {
 	if t.secure == nil {
 		return errClosed
 	}
-	return t.secure.use(c)
+	return t.secure.SetTLS(c)
 }
 
 // OnRejection sets the function that is called when either side of a connection
@@ -83,8 +79,7 @@ var errAged = fmt.Errorf("%w: the connection has reached its age", errIdle)
 
 // credentials verify the two ends of TLS connections.
 type credentials struct {
-	sides    atomic.Pointer[sides]
-	identify func(*x509.Certificate) (string, error)
+	MutualTLS
 	maxAge   time.Duration
 	rejected atomic.Pointer[func(peer string, err error)]
 }
@@ -99,19 +94,16 @@ func (k *credentials) report(peer string, err error) {
 	}
 }
 
-func (k *credentials) use(c *tls.Config) error {
-	s, err := newSides(c)
-	if err == nil {
-		k.sides.Store(s)
-	}
-	return err
-}
-
 func (k *credentials) dial(ctx context.Context, raw net.Conn) (*carrier, error) {
-	ctx = context.WithValue(ctx, dialedConn{}, raw)
-	return k.shake(ctx, raw, tls.Client(raw, k.sides.Load().client))
+	config, err := k.ClientConfig(raw)
+	if err != nil {
+		return nil, err
+	}
+	return k.shake(ctx, raw, tls.Client(raw, config))
 }
 
+// accept does not use ServerConfig: crypto/tls needs the keys for an encrypted
+// hello before it calls GetConfigForClient.
 func (k *credentials) accept(ctx context.Context, raw net.Conn) (*carrier, error) {
 	return k.shake(ctx, raw, tls.Server(raw, k.sides.Load().server))
 }
@@ -121,28 +113,11 @@ func (k *credentials) shake(ctx context.Context, raw net.Conn, conn *tls.Conn) (
 	if err := conn.HandshakeContext(ctx); err != nil {
 		return nil, unverified(err)
 	}
-	chain := conn.ConnectionState().PeerCertificates
-	if len(chain) == 0 {
-		return nil, unverified(errNoCertificate)
-	}
-	identity, err := k.identify(chain[0])
+	identity, until, err := k.Identify(conn.ConnectionState())
 	if err != nil {
-		return nil, unverified(rejected(chain, err))
+		return nil, err
 	}
-	expires := time.Now().Add(k.lifetime(firstExpiry(chain)))
-	return &carrier{Conn: conn, raw: raw, identity: identity, expires: expires}, nil
-}
-
-// firstExpiry returns the time at which the first certificate of an accepted peer
-// expires. An intermediate one that has expired already was not needed.
-func firstExpiry(chain []*x509.Certificate) time.Time {
-	first, now := chain[0].NotAfter, time.Now()
-	for _, c := range chain[1:] {
-		if c.NotAfter.After(now) && c.NotAfter.Before(first) {
-			first = c.NotAfter
-		}
-	}
-	return first
+	return &carrier{Conn: conn, raw: raw, identity: identity, expires: time.Now().Add(k.lifetime(until))}, nil
 }
 
 // lifetime returns the maximum duration of a connection to a peer whose

@@ -5,6 +5,7 @@ import (
 	"crypto/x509"
 	"errors"
 	"fmt"
+	"net"
 	"time"
 )
 
@@ -54,10 +55,11 @@ func firstDNSName(c *x509.Certificate) (string, error) {
 	return c.DNSNames[0], nil
 }
 
-// sides has the configurations for both ends of a connection.
-type sides struct{ server, client *tls.Config }
+// sides has the configuration that was given, from which that of each outgoing
+// connection is made, and the one for incoming connections.
+type sides struct{ given, server *tls.Config }
 
-// newSides returns c with verification of the peer on both ends.
+// newSides checks and copies c.
 func newSides(c *tls.Config) (*sides, error) {
 	if c == nil {
 		return nil, fmt.Errorf("%w: TLS is nil: want a certificate, and the authorities of the cluster", errConfig)
@@ -66,7 +68,7 @@ func newSides(c *tls.Config) (*sides, error) {
 		return nil, err
 	}
 	c = c.Clone()
-	return &sides{server: serverSide(c), client: clientSide(c)}, nil
+	return &sides{given: c, server: serverSide(c)}, nil
 }
 
 func checkTLS(c *tls.Config) error {
@@ -156,12 +158,12 @@ func serverSide(c *tls.Config) *tls.Config {
 	return server
 }
 
-func clientSide(c *tls.Config) *tls.Config {
+func clientSide(c *tls.Config, conn net.Conn) *tls.Config {
 	client := common(c)
 	client.RootCAs = authorities(c.RootCAs, c.ClientCAs)
 	if c.GetClientCertificate == nil && c.GetCertificate != nil {
 		client.GetClientCertificate = func(r *tls.CertificateRequestInfo) (*tls.Certificate, error) {
-			own, err := certificateFor(c, r)
+			own, err := certificateFor(c, r, conn)
 			if own != nil || err != nil {
 				return own, err
 			}

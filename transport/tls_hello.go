@@ -6,16 +6,12 @@ import (
 	"net"
 )
 
-// dialedConn is the key of the connection in the context of a client's
-// handshake.
-type dialedConn struct{}
-
 // certificateFor calls GetCertificate for a connection that this side opens.
 //
 // Such a callback may rely on the context of its argument, which only crypto/tls
 // can set. So it gets the first message of a handshake in memory, which ends
 // there.
-func certificateFor(c *tls.Config, r *tls.CertificateRequestInfo) (own *tls.Certificate, err error) {
+func certificateFor(c *tls.Config, r *tls.CertificateRequestInfo, conn net.Conn) (own *tls.Certificate, err error) {
 	near, far := net.Pipe()
 	defer near.Close()
 	go func() {
@@ -25,8 +21,7 @@ func certificateFor(c *tls.Config, r *tls.CertificateRequestInfo) (own *tls.Cert
 	}()
 	called := false
 	ended := tls.Server(near, &tls.Config{GetConfigForClient: func(hello *tls.ClientHelloInfo) (*tls.Config, error) {
-		hello.ServerName, hello.SignatureSchemes = c.ServerName, r.SignatureSchemes
-		hello.Conn, _ = r.Context().Value(dialedConn{}).(net.Conn)
+		hello.ServerName, hello.SignatureSchemes, hello.Conn = c.ServerName, r.SignatureSchemes, conn
 		own, err = c.GetCertificate(hello)
 		called = true
 		return nil, context.Canceled

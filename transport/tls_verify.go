@@ -11,6 +11,7 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"os"
 	"slices"
 )
 
@@ -140,7 +141,9 @@ func isRejection(err error) bool {
 		// its certificate after its own part of the handshake.
 		return e.Op == "remote error"
 	}
-	for _, broken := range []error{io.EOF, io.ErrUnexpectedEOF, context.Canceled, context.DeadlineExceeded} {
+	for _, broken := range []error{
+		io.EOF, io.ErrUnexpectedEOF, io.ErrClosedPipe, net.ErrClosed, os.ErrDeadlineExceeded, context.Canceled, context.DeadlineExceeded,
+	} {
 		if errors.Is(err, broken) {
 			return false
 		}

@@ -102,9 +102,6 @@ const (
 var errConfig = errors.New("swim: invalid transport configuration")
 
 func (c Config) withDefaults() Config {
-	if c.Identity == nil {
-		c.Identity = firstDNSName
-	}
 	c.MaxAge = cmp.Or(c.MaxAge, time.Hour)
 	c.MaxConnections = cmp.Or(c.MaxConnections, 2048)
 	c.IdleTimeout = cmp.Or(c.IdleTimeout, 5*time.Minute)

@@ -116,7 +116,10 @@ func (t *Transport) runDial(ctx context.Context, d *dial) {
 // the hello shows that packets will be read.
 func (t *Transport) connect(ctx context.Context, d *dial) (*conn, error) {
 	remote := net.UDPAddrFromAddrPort(d.addr)
-	config := t.sides.Load().client.Clone()
+	config, err := t.clientConfig(remote)
+	if err != nil {
+		return nil, err
+	}
 	verify := config.VerifyConnection
 	config.VerifyConnection = func(s tls.ConnectionState) error {
 		if verify != nil {
@@ -129,8 +132,7 @@ func (t *Transport) connect(ctx context.Context, d *dial) (*conn, error) {
 		d.answered = true
 		return nil
 	}
-	named := context.WithValue(ctx, dialedConn{}, endpoints{local: t.socket.LocalAddr(), remote: remote})
-	q, err := t.endpoint.Dial(named, remote, config, t.settings)
+	q, err := t.endpoint.Dial(ctx, remote, config, t.settings)
 	if err != nil {
 		return nil, err
 	}

@@ -10,6 +10,8 @@ import (
 	"syscall"
 
 	quicgo "github.com/quic-go/quic-go"
+
+	"github.com/swim-go/swim/transport"
 )
 
 // The reasons for the end of a connection. None is io.EOF: a stream that returned
@@ -29,6 +31,11 @@ var (
 	// errUnverified is wrapped if one side has rejected the other.
 	errUnverified = errors.New("swim: TLS handshake failed")
 )
+
+// unverified is a rejection by the rules of package transport.
+type unverified struct{ error }
+
+func (e unverified) Unwrap() []error { return []error{errUnverified, e.error} }
 
 // The codes with which a connection is closed, or a stream is reset.
 const (
@@ -95,7 +102,8 @@ func asRejection(err error) error {
 		return err
 	}
 	if e, ok := errors.AsType[*tls.CertificateVerificationError](err); ok {
-		return unverified(e)
+		_, named := transport.ExplainHandshake(e)
+		return unverified{named}
 	}
 	const remedy = "the log of the peer has the reason"
 	if e, ok := errors.AsType[*quicgo.ApplicationError](err); ok && e.Remote && e.ErrorCode == codeRejected {

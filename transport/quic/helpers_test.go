@@ -11,6 +11,8 @@ import (
 	"net"
 	"testing"
 	"time"
+
+	"github.com/swim-go/swim/transport"
 )
 
 // patience is the time for something that has to happen, on a busy machine.
@@ -52,6 +54,13 @@ func (a authority) config(names ...string) *tls.Config {
 	roots := x509.NewCertPool()
 	roots.AddCert(a.own)
 	return &tls.Config{RootCAs: roots, Certificates: a.issue(2*time.Hour, names...)}
+}
+
+// clientConfig returns the configuration for a client that is no Transport.
+func clientConfig(name string) *tls.Config {
+	var m transport.MutualTLS
+	must(0, m.SetTLS(trusted.config(name)))
+	return must(withProtocol(m.ClientConfig(nil)))
 }
 
 // listen returns a transport with a name, which the test closes.

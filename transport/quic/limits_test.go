@@ -52,7 +52,7 @@ func (s halfSocket) ReadFrom(p []byte) (int, net.Addr, error) {
 func beginHandshakes(t *testing.T, to *Transport, n int, retries bool) {
 	client := &quicgo.Transport{Conn: halfSocket{silentSocket(t, "127.0.0.1:0"), retries}}
 	defer client.Close()
-	config := must(newSides(trusted.config("half"))).client
+	config := clientConfig("half")
 	seen := func() uint64 {
 		s := to.Stats()
 		if retries {
@@ -108,7 +108,7 @@ func TestHandshakesOfAllHostsAreBounded(t *testing.T) {
 func connectSilently(t *testing.T, to *Transport, hello bool) (*quicgo.Conn, func()) {
 	socket := must(net.ListenUDP("udp", &net.UDPAddr{IP: net.IPv4(127, 0, 0, 1)}))
 	client := &quicgo.Transport{Conn: socket}
-	q := must(client.Dial(t.Context(), to.socket.LocalAddr(), must(newSides(trusted.config("mute"))).client, nil))
+	q := must(client.Dial(t.Context(), to.socket.LocalAddr(), clientConfig("mute"), nil))
 	if c := (&conn{transport: to, quic: q}); hello {
 		if err := errors.Join(c.writeHello(), c.readHello(t.Context())); err != nil {
 			t.Fatal(err)

@@ -20,6 +20,8 @@ import (
 	"time"
 
 	quicgo "github.com/quic-go/quic-go"
+
+	"github.com/swim-go/swim/transport"
 )
 
 // errClosed is allocated once, because callers may continue after Close.
@@ -40,7 +42,7 @@ type Transport struct {
 	endpoint *quicgo.Transport
 	settings *quicgo.Config
 
-	sides       atomic.Pointer[sides]
+	mutual      *transport.MutualTLS
 	onRejection atomic.Pointer[func(peer string, err error)]
 
 	closing   context.Context // ends with Close
@@ -78,8 +80,8 @@ type Stats struct {
 
 // Listen listens on c.Bind. Errors wrap transport.ErrInUse if the port is taken.
 func Listen(c Config) (*Transport, error) {
-	s, err := newSides(c.TLS)
-	if err = errors.Join(err, c.check()); err != nil {
+	mutual := &transport.MutualTLS{Identity: c.Identity}
+	if err := errors.Join(mutual.SetTLS(c.TLS), c.check()); err != nil {
 		return nil, err
 	}
 	socket, addr, err := bind(c.Bind)
@@ -87,12 +89,11 @@ func Listen(c Config) (*Transport, error) {
 		return nil, err
 	}
 	t := &Transport{
-		config: c.withDefaults(), addr: addr, instance: rand.Uint64(), socket: socket,
+		config: c.withDefaults(), addr: addr, instance: rand.Uint64(), socket: socket, mutual: mutual,
 		inbox: make(chan arrival, maxInboxPackets), backlog: make(chan *stream, maxBacklog),
 		conns: make(map[netip.AddrPort][]*conn), dials: make(map[netip.AddrPort]*dial),
 		failures: make(map[netip.AddrPort]failure), handshakes: make(map[netip.Prefix]int),
 	}
-	t.sides.Store(s)
 	t.settings = t.config.settings()
 	t.closing, t.end = context.WithCancel(context.Background())
 	t.endpoint = &quicgo.Transport{Conn: socket, VerifySourceAddress: t.needsRetry, ConnContext: t.beginHandshake}
@@ -190,11 +191,7 @@ func (t *Transport) SetTLS(c *tls.Config) error {
 	if t.closed() {
 		return errClosed
 	}
-	s, err := newSides(c)
-	if err == nil {
-		t.sides.Store(s)
-	}
-	return err
+	return t.mutual.SetTLS(c)
 }
 
 // OnRejection sets the function that is called when either side of a connection

@@ -39,6 +39,9 @@ type conn struct {
 	wake      chan struct{} // for writePackets
 	drained   chan struct{} // closed when in has ended
 
+	replaced     context.Context // ends with giveWay
+	markReplaced context.CancelFunc
+
 	// Transport.mu guards all below.
 	queue   queue
 	pinging bool // an empty datagram is due
@@ -109,6 +112,7 @@ func (c *conn) readHello(ctx context.Context) (err error) {
 // Transport.mu.
 func (c *conn) start() {
 	c.wake, c.drained, c.streams = make(chan struct{}, 1), make(chan struct{}), make(map[*stream]struct{})
+	c.replaced, c.markReplaced = context.WithCancel(context.Background())
 	c.used = time.Now()
 	c.timer = time.AfterFunc(time.Hour, c.check)
 	c.schedule(c.used)

@@ -32,7 +32,7 @@ type dial struct {
 // side did not accept the other.
 type failure struct {
 	at      time.Time
-	refused bool // its port was closed
+	refused bool // its port was closed, or it has begun no handshake
 }
 
 // dial returns the dial of an address, and begins one if needed. The caller holds
@@ -106,7 +106,7 @@ func (t *Transport) runDial(ctx context.Context, d *dial) {
 		}
 	}
 	if err != nil && t.dials[d.addr] == d && !isTimeout(err) {
-		t.noteFailure(d.addr, failure{at: time.Now()})
+		t.noteFailure(d.addr, failure{at: time.Now(), refused: err == errPeerFull && !d.answered})
 	}
 	t.endDial(d, err)
 }
@@ -161,7 +161,7 @@ func (t *Transport) noteFailure(addr netip.AddrPort, f failure) {
 }
 
 // backsOff reports whether packets must not cause another handshake yet. A dial
-// of a closed port costs its host nothing, and finds a restart at once.
+// that is refused costs its host nothing, and finds a restart at once.
 func (t *Transport) backsOff(addr netip.AddrPort) bool {
 	f, ok := t.failures[addr]
 	return ok && !f.refused && time.Since(f.at) < t.config.retryTime()

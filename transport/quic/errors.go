@@ -27,7 +27,7 @@ var (
 
 var (
 	errRefused  = fmt.Errorf("no process listens on that UDP port: %w", syscall.ECONNREFUSED)
-	errPeerFull = errors.New("swim: the peer has too many handshakes, connections or streams")
+	errPeerFull = errors.New("swim: the peer is closing, or has too many handshakes, connections or streams")
 	// errUnverified is wrapped if one side has rejected the other.
 	errUnverified = errors.New("swim: TLS handshake failed")
 )
@@ -96,7 +96,7 @@ func isTimeout(err error) bool {
 }
 
 // asRejection returns an error that wraps errUnverified if err says that one side
-// has rejected the other, or else nil. It leaves out any text of the peer.
+// has rejected the other, or else nil. It leaves out the peer's own reason.
 func asRejection(err error) error {
 	if errors.Is(err, errUnverified) {
 		return err
@@ -115,7 +115,7 @@ func asRejection(err error) error {
 	case e.Remote:
 		return fmt.Errorf("%w: remote error: %s; %s", errUnverified, e.ErrorCode.Message(), remedy)
 	}
-	return fmt.Errorf("%w: %v", errUnverified, err)
+	return fmt.Errorf("%w: %.255v", errUnverified, err) // it may quote the hello
 }
 
 // report passes err to the function of OnRejection if it is a rejection.

@@ -26,6 +26,9 @@ const (
 	// stallFactor times as much silence causes a new dial. A handshake is a
 	// burden for a peer that is only busy.
 	stallFactor = 3
+	// knockTries is the number of bytes that a knock sends. One may be lost, or
+	// arrive just before the port is closed.
+	knockTries = 3
 	// maxSilence is the silence after which a connection ends.
 	maxSilence = 30 * time.Second
 	// keepAlive is the maximum time without traffic on a connection that has
@@ -139,6 +142,8 @@ func (c *conn) check() {
 	if !c.stalled && silence >= stallFactor*c.patience() {
 		if c.stalled = true; t.current(c.addr) == c {
 			t.redial(c.addr)
+		} else {
+			c.giveWay()
 		}
 	}
 	c.schedule(now)
@@ -161,7 +166,11 @@ func (t *Transport) knock(addr netip.AddrPort, silent func() bool) {
 	}
 	t.knocks++
 	t.mu.Unlock()
-	closed := t.isPortClosed(addr)
+	closed := t.isPortClosed(addr, func() bool {
+		t.mu.Lock()
+		defer t.mu.Unlock()
+		return silent()
+	})
 	t.mu.Lock()
 	if t.knocks--; !closed || !silent() {
 		return
@@ -176,8 +185,9 @@ func (t *Transport) knock(addr netip.AddrPort, silent func() bool) {
 }
 
 // isPortClosed sends a byte that QUIC ignores, and waits for an ICMP error. Only a
-// connected socket gets those, so it needs one of its own.
-func (t *Transport) isPortClosed(addr netip.AddrPort) bool {
+// connected socket gets those, so it needs one of its own. It tries again
+// while the peer is silent.
+func (t *Transport) isPortClosed(addr netip.AddrPort, silent func() bool) bool {
 	source := *t.socket.LocalAddr().(*net.UDPAddr)
 	source.Port = 0
 	socket, err := net.DialUDP("udp", &source, net.UDPAddrFromAddrPort(addr))
@@ -186,10 +196,15 @@ func (t *Transport) isPortClosed(addr netip.AddrPort) bool {
 	}
 	defer socket.Close()
 	defer context.AfterFunc(t.closing, func() { _ = socket.Close() })()
-	_ = socket.SetDeadline(time.Now().Add(t.config.retryTime()))
-	b := []byte{0}
-	if _, err = socket.Write(b); err == nil {
-		_, err = socket.Read(b)
+	for range knockTries {
+		_ = socket.SetDeadline(time.Now().Add(t.config.retryTime() / knockTries))
+		b := []byte{0}
+		if _, err = socket.Write(b); err == nil {
+			_, err = socket.Read(b)
+		}
+		if !isTimeout(err) || !silent() {
+			break
+		}
 	}
 	return errors.Is(err, syscall.ECONNREFUSED)
 }

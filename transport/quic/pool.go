@@ -70,6 +70,8 @@ func (t *Transport) replaceOthers(c *conn) (lost []packet) {
 		}
 		if restarted {
 			old.end(errRestarted)
+		} else if old.stalled {
+			old.giveWay()
 		}
 	}
 	return lost
@@ -129,6 +131,14 @@ func (c *conn) end(reason error) {
 		delete(t.conns, c.addr)
 	}
 	go hangUp(c.quic, reason)
+}
+
+// giveWay retires a silent connection that has been replaced, and lets the calls of
+// DialStream that wait on it try the other. The peer may have ended it during a
+// partition, and then never responds. Its open streams stay, in case it has not.
+func (c *conn) giveWay() {
+	c.retire()
+	c.markReplaced()
 }
 
 // retire keeps new packets and streams off the connection. The peer is told when

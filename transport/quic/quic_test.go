@@ -217,11 +217,15 @@ func TestUnansweredDialBeginsAnew(t *testing.T) {
 	}
 }
 
-func TestKilledPeerIsRefused(t *testing.T) {
-	t.Parallel()
+func skipWithoutICMP(t *testing.T) {
 	if os.PathSeparator != '/' {
 		t.Skip("package net hides the ICMP errors of UDP on Windows")
 	}
+}
+
+func TestKilledPeerIsRefused(t *testing.T) {
+	t.Parallel()
+	skipWithoutICMP(t)
 	a, b := listen(t, "a"), listen(t, "b")
 	watch, _ := pipe(t, a, b)
 	kill(b)

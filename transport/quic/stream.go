@@ -31,7 +31,8 @@ func (t *Transport) DialStream(ctx context.Context, to string) (net.Conn, error)
 	ctx, cancel := context.WithTimeout(ctx, t.config.Timeout)
 	defer cancel()
 	t.presumeAccepted(ctx, addr)
-	// A connection may turn out to be that of an earlier process.
+	// A connection may turn out to be that of an earlier process, or one that the
+	// peer has ended.
 	const attempts = 3
 	for attempt := 1; ; attempt++ {
 		var s *stream
@@ -46,7 +47,7 @@ func (t *Transport) DialStream(ctx context.Context, to string) (net.Conn, error)
 			return nil, errClosed
 		case ctx.Err() != nil:
 			return nil, fmt.Errorf("swim: no response from %s: %w; check that it uses QUIC too, and that UDP reaches it", addr, ctx.Err())
-		case c == nil || !c.hasEnded() || attempt == attempts:
+		case c == nil || !c.hasEnded() && c.replaced.Err() == nil || attempt == attempts:
 			return nil, fmt.Errorf("swim: dial %s: %w", addr, err)
 		}
 	}
@@ -116,6 +117,9 @@ func (t *Transport) AcceptStream() (net.Conn, error) {
 var opening = []byte{0}
 
 func (c *conn) openStream(ctx context.Context) (*stream, error) {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	defer context.AfterFunc(c.replaced, cancel)()
 	t := c.transport
 	t.mu.Lock()
 	c.ping(time.Now()) // a dead peer frees no place for a stream

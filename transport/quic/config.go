@@ -45,8 +45,9 @@ type Config struct {
 	// without streams is closed. Default 5m.
 	IdleTimeout time.Duration
 	// Timeout is the maximum time to open a connection or a stream, and for
-	// which a packet waits. A dial without any response begins anew after a
-	// fifth of it, which has to exceed two round trips. Default 5s.
+	// which a packet waits. After a fifth of it, which has to exceed two
+	// round trips, the next packet or stream replaces a dial that has got no
+	// response. Default 5s.
 	Timeout time.Duration
 }
 

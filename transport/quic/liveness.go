@@ -16,8 +16,8 @@ import (
 //  1. It knocks, to learn whether the port is closed.
 //  2. It dials anew, because a new process may have the port. A stateless reset
 //     would need a key that outlives the process.
-//  3. Much later, it ends. The peer may only be paused, and a node takes a stream
-//     that breaks for the end of its process.
+//  3. Much later, it ends. The peer may only be paused, and a node suspects a
+//     member when a stream to it breaks.
 
 const (
 	// leastPatience and four round trips are the silence before a knock. A

@@ -24,9 +24,22 @@ var past = time.Unix(1, 0)
 // called with the lock of the pool, in the accept loop and by crypto/tls.
 type foreignConn struct {
 	net.Conn
-	peer    netip.AddrPort // set before the connection is used
-	closed  atomic.Bool
-	writers atomic.Int32 // the number of running calls of Write
+	peer   netip.AddrPort // set before the connection is used
+	closed atomic.Bool
+	gone   chan struct{} // closed when the Close of Conn has returned
+
+	readers, writers atomic.Int32 // the numbers of running calls
+}
+
+func newForeignConn(conn net.Conn) *foreignConn {
+	return &foreignConn{Conn: conn, gone: make(chan struct{})}
+}
+
+// findPeer sets c.peer. RemoteAddr may read, as with the PROXY protocol.
+func (c *foreignConn) findPeer() {
+	c.readers.Add(1)
+	defer c.readers.Add(-1)
+	c.peer = addrPort(c.Conn.RemoteAddr())
 }
 
 // clearDeadlines removes those of a handshake that came before. It fails for a
@@ -43,8 +56,13 @@ func (c *foreignConn) Close() error {
 		return net.ErrClosed
 	}
 	go func() {
-		_ = c.Conn.SetReadDeadline(past)
-		if c.writers.Load() > 0 { // otherwise Close may still flush a buffer
+		defer close(c.gone)
+		// Close may flush a buffer or wait for a response, so only blocked
+		// calls get a deadline.
+		if c.readers.Load() > 0 {
+			_ = c.Conn.SetReadDeadline(past)
+		}
+		if c.writers.Load() > 0 {
 			_ = c.Conn.SetWriteDeadline(past)
 		}
 		_ = c.Conn.Close()
@@ -52,7 +70,19 @@ func (c *foreignConn) Close() error {
 	return nil
 }
 
+// awaitClose waits for the Close of the user's connection, for up to
+// maxForeignClose. The Close of a stream does so, because the process may exit
+// next, and a tunnel has no kernel that sends the rest.
+func (c *foreignConn) awaitClose() {
+	select {
+	case <-c.gone:
+	case <-time.After(maxForeignClose):
+	}
+}
+
 func (c *foreignConn) Read(p []byte) (int, error) {
+	c.readers.Add(1)
+	defer c.readers.Add(-1)
 	if c.closed.Load() {
 		return 0, net.ErrClosed
 	}
@@ -116,15 +146,23 @@ func (c *foreignConn) SetKeepAliveConfig(config net.KeepAliveConfig) error {
 // one. That of a socket further below would cut off the data of a wrapper.
 func (c *foreignConn) stream() net.Conn {
 	if half, ok := c.Conn.(halfCloser); ok {
-		return &halfClosingConn{c, half}
+		return &halfClosingConn{foreignStream{c}, half}
 	}
-	return c
+	return foreignStream{c}
+}
+
+// foreignStream is a foreignConn for the user of a stream.
+type foreignStream struct{ *foreignConn }
+
+func (s foreignStream) Close() error {
+	defer s.awaitClose()
+	return s.foreignConn.Close()
 }
 
 type halfCloser interface{ CloseWrite() error }
 
 type halfClosingConn struct {
-	*foreignConn
+	foreignStream
 	halfCloser
 }
 

@@ -70,7 +70,8 @@ func (t *TCP) callDial(ctx context.Context, addr netip.AddrPort) (*foreignConn, 
 	case conn == nil:
 		return nil, errNoConn
 	}
-	c := &foreignConn{Conn: conn, peer: addr}
+	c := newForeignConn(conn)
+	c.peer = addr
 	if err := c.clearDeadlines(); err != nil {
 		_ = c.Close()
 		return nil, err

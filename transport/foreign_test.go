@@ -150,7 +150,7 @@ func TestIncomingConnectionDoesNotKeepTheAddressOfAMember(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := &pipes{remote: textAddr("10.0.0.3:1")}
 		a, b, member := listenForeign(t, n.config("10.0.0.1:1")), listenForeign(t, n.config("10.0.0.2:1")), listenForeign(t, n.config("10.0.0.3:1"))
-		if from := ask(t, b, a, "b"); from != "10.0.0.3:1" {
+		if from := ask(t, b, a, "b"); from != "10.0.0.3:1#1" {
 			t.Errorf("the sender is %q", from)
 		}
 		out, in := openStream(t, a, member)
@@ -197,7 +197,7 @@ func TestCloseThatBlocksDelaysNothing(t *testing.T) {
 		l := n.listeners[a.Addr()]
 		end := l.close
 		l.close = func() { <-release; end() }
-		if took := timed(func() { a.Close() }); took != maxListenerClose || a.Stats().Incoming != 0 {
+		if took := timed(func() { a.Close() }); took != maxForeignClose || a.Stats().Incoming != 0 {
 			t.Errorf("Close took %v: %+v", took, a.Stats())
 		}
 	})
@@ -444,11 +444,7 @@ func TestForeignPacketsCostNoAllocation(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		tcp := listenForeign(t, TCPConfig{Listener: l, Dial: new(net.Dialer).DialContext})
-		tcp.pool.mu.Lock()
-		defer tcp.pool.mu.Unlock()
-		tcp.pool.ambiguous = true
-		return tcp
+		return listenForeign(t, TCPConfig{Listener: tunnelListener{l}, Dial: new(net.Dialer).DialContext})
 	}
 	a, b := socket(), socket()
 	from, p := ask(t, a, b, "hello"), make([]byte, 100)

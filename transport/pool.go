@@ -25,9 +25,8 @@ type pool struct {
 	incoming gate // limits accepted
 	lobby    lobby
 
-	foreign   bool   // incoming connections are those of TCPConfig.Listener
-	ambiguous bool   // their addresses do not tell peers apart
-	numbered  uint64 // the last number in the name of a session
+	foreign  bool   // incoming connections are those of TCPConfig.Listener
+	numbered uint64 // the last number in the name of a session
 
 	minIdle    time.Duration // TCPConfig.Timeout
 	nextSearch time.Duration // when to search accepted for an idle session again
@@ -193,7 +192,7 @@ func (p *pool) remove(s *session, reached bool, now time.Duration) {
 	defer p.mu.Unlock()
 	p.drop(s)
 	switch {
-	case s.key != s.addr, s.misnamed:
+	case s.key != s.addr:
 		return
 	case !s.dialed:
 		p.departed.add(s.addr, now)
@@ -217,9 +216,6 @@ func (p *pool) reached(addr netip.AddrPort) {
 	defer p.mu.Unlock()
 	delete(p.backoffs, addr)
 	p.departed.remove(addr)
-	if p.foreign {
-		p.reclaim(addr)
-	}
 }
 
 // enterLobby adds an incoming connection to the lobby.

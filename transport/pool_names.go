@@ -2,6 +2,7 @@ package transport
 
 import (
 	"encoding/binary"
+	"net"
 	"net/netip"
 	"strconv"
 	"strings"
@@ -9,38 +10,28 @@ import (
 
 // A response finds the connection of its request by the name of the sender,
 // which is the peer's "ip:port". The system keeps those of TCP sockets apart,
-// but TCPConfig.Listener may report the same address for all peers, none at
-// all, or one at which a member listens. Its connections then get a number,
-// which is never used again: "10.0.0.1:443#7". The number follows the port, so
-// the limits of a node still see the host.
+// but a tunnel may report the same address for all peers, none at all, or one
+// at which a member listens. Its connections get a number, which is never used
+// again: "10.0.0.1:443#7". The number follows the port, so the limits of a node
+// still see the host.
 
 // unknownPeer stands for the address of a connection that has no "ip:port".
 var unknownPeer = netip.AddrPortFrom(netip.IPv4Unspecified(), 0)
 
-// name gives a number to a session from TCPConfig.Listener if its address may
-// also mean another peer. After the first such case all get one: the listener
-// repeats addresses, and the tables forget. Its caller holds p.mu.
+// name gives a number to a session from TCPConfig.Listener, unless it has a
+// socket of its own: connections of a tunnel may share one. Its caller holds
+// p.mu.
 func (p *pool) name(s *session) {
-	_, dialedBefore := p.backoffs[s.addr]
-	if s.addr.Port() == 0 || p.accepted[s.addr] != nil || p.dialed[s.addr] != nil || dialedBefore ||
-		p.departed.has(s.addr, s.used) {
-		p.ambiguous = true
-	}
-	if p.ambiguous {
+	if !s.socket || p.accepted[s.addr] != nil || p.dialed[s.addr] != nil || p.departed.has(s.addr, s.used) {
 		p.numbered++
 		s.key, s.from = numberKey(p.numbered), s.from+"#"+strconv.FormatUint(p.numbered, 10)
 	}
 }
 
-// reclaim ends an incoming session that is named after an address at which a
-// transport listens. It would get the packets for that one, and may lead to
-// another peer. Its caller holds p.mu.
-func (p *pool) reclaim(addr netip.AddrPort) {
-	if s := p.accepted[addr]; s != nil {
-		p.ambiguous, s.misnamed = true, true
-		p.drop(s)
-		s.end(errShed)
-	}
+// isSocket reports whether a connection has a TCP socket from that peer.
+func isSocket(conn net.Conn, peer netip.AddrPort) bool {
+	socket, ok := socketOption[*net.TCPConn](conn)
+	return ok && addrPort(socket.RemoteAddr()) == peer
 }
 
 // numberKey returns the key of a numbered session in pool.accepted. Its port is

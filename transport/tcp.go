@@ -27,9 +27,9 @@ const arrivedPackets = 256
 // Responses use the connection of their request. The address of a sender is
 // therefore the one that was dialed, or the address and port that the peer's
 // connection comes from. The latter is valid as long as the connection; later
-// packets to it are dropped. If the addresses that TCPConfig.Listener reports do
-// not tell peers apart, a number follows, as in "10.0.0.1:443#7". Connections
-// without an "ip:port" count as those of the host 0.0.0.0.
+// packets to it are dropped. A number follows, as in "10.0.0.1:443#7", if a
+// connection of TCPConfig.Listener is not a TCP socket from that address.
+// Connections without an "ip:port" count as those of the host 0.0.0.0.
 //
 // Nothing is encrypted or authenticated: see [TLS]. Sending and receiving
 // packets over an open connection does not allocate.

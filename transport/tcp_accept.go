@@ -77,7 +77,7 @@ func (t *TCP) accept() {
 		}
 		pause = 0
 		if t.pool.foreign {
-			c := &foreignConn{Conn: raw}
+			c := newForeignConn(raw)
 			go t.welcomeForeign(c, t.pool.enterLobby(c, netip.Addr{}))
 		} else {
 			peer := addrPort(raw.RemoteAddr())
@@ -105,7 +105,7 @@ func (t *TCP) acceptFailed(err error, lasting bool) {
 func (t *TCP) welcomeForeign(c *foreignConn, n *newcomer) {
 	ctx, cancel := context.WithTimeout(t.closing, t.config.Timeout)
 	stop := context.AfterFunc(ctx, func() { _ = c.Close() })
-	c.peer = addrPort(c.Conn.RemoteAddr())
+	c.findPeer()
 	err := c.clearDeadlines()
 	if !stop() {
 		err = fmt.Errorf("swim: waiting for RemoteAddr: %w", os.ErrDeadlineExceeded)
@@ -156,6 +156,7 @@ func (t *TCP) admit(n *newcomer, peer netip.AddrPort) error {
 		return fmt.Errorf("%w: it begins as the answer to one", errPreamble)
 	}
 	s := t.newSession(peer, false)
+	s.socket = isSocket(n.raw, peer)
 	if !t.pool.accept(s, t.now()) {
 		s.end(errBusy)
 		return errBusy

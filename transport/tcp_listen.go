@@ -12,9 +12,9 @@ import (
 	"github.com/swim-go/swim/internal/address"
 )
 
-// maxListenerClose is the maximum time that Close waits for the Close of
-// TCPConfig.Listener.
-const maxListenerClose = time.Second
+// maxForeignClose is the maximum time to wait for the Close of
+// TCPConfig.Listener, or of the user's connection in a stream.
+const maxForeignClose = time.Second
 
 // ListenTCP listens on c.Bind, or takes over c.Listener, and starts the
 // goroutine that accepts connections, which Close ends. Errors wrap [ErrInUse]
@@ -73,9 +73,9 @@ func (c TCPConfig) listen() (l net.Listener, bound netip.AddrPort, err error) {
 	return l, bound, err
 }
 
-// closeInTime closes a listener, and waits for up to maxListenerClose.
+// closeInTime closes a listener, and waits for up to maxForeignClose.
 func closeInTime(l net.Listener) {
-	ctx, done := context.WithTimeout(context.Background(), maxListenerClose)
+	ctx, done := context.WithTimeout(context.Background(), maxForeignClose)
 	go func() {
 		defer done()
 		_ = l.Close()

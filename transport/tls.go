@@ -134,6 +134,14 @@ type tlsStream struct {
 	carrier *carrier
 }
 
+// Close closes the stream; see foreignConn.awaitClose.
+func (s *tlsStream) Close() error {
+	if foreign, ok := s.carrier.raw.(*foreignConn); ok {
+		defer foreign.awaitClose()
+	}
+	return s.Conn.Close()
+}
+
 // PeerIdentity returns the result of TLSConfig.Identity for the peer.
 func (s *tlsStream) PeerIdentity() string { return s.carrier.identity }
 

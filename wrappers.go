@@ -17,6 +17,7 @@ import (
 type (
 	validator       interface{ Validate() error }
 	anyPorter       interface{ FromAnyPort() bool }
+	rejecter        interface{ OnRejection(func(string, error)) }
 	stager          interface{ Plain() (accept, send bool) }
 	neighbourProber interface{ Neighbours() bool }
 	neighbourTeller interface{ NeighbourGossip() bool }
@@ -41,7 +42,10 @@ func (c *Config) hidden(t Transport) (all []node.Hidden) {
 		note(hides[StreamTransport](t), "Transport", "DialStream",
 			"a crash takes seconds to detect, and payloads have to fit into a packet", passOn)
 		note(loses[ConnectingTransport](t), "Transport", "Connecting", "the restart of a proxy can fail a living member", sayWrapped)
-		note(loses[anyPorter](t), "Transport", "FromAnyPort", "members get the rate limits of unknown sources", sayWrapped)
+		_, hasPorts := unwrap.FindOfPackets[anyPorter](t)
+		note(!hasPorts && unwrap.Holds[anyPorter](t), "Transport", "FromAnyPort", "members can get the rate limits of unknown sources",
+			"give the wrapper a method FromAnyPort() bool that is true if its packets are those of the layer in it")
+		note(!hides[IdentifyingTransport](t) && loses[rejecter](t), "Transport", "OnRejection", "rejected credentials are not logged", sayWrapped)
 		note(loses[guest.Transport](t), "Transport", "Meet", "the node cannot join a cluster of memberlist", sayWrapped)
 	}
 	note(bypassesReadPacket(t), "Transport", "ReadPacket", "it is never called, since an embedded type has ReadPacketIdentity",

@@ -20,7 +20,7 @@ func (t *Transport) met() error {
 
 // TrustsNetwork is called by the node.
 func (t *Transport) TrustsNetwork() bool {
-	_, certified := unwrap.Find[interface {
+	_, certified := unwrap.FindOfPackets[interface {
 		ReadPacketIdentity([]byte) (int, string, string, error)
 	}](t.sockets)
 	return !certified && (len(*t.keys.Load()) == 0 || t.cfg.AcceptPlain)

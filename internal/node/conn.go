@@ -63,6 +63,10 @@ type conn struct {
 	net.Conn
 	closers *closers
 	closed  atomic.Bool
+	// works reports that Close has work that the caller has to wait for: the
+	// transport of a guest calls the user there. A guest has no watches, so
+	// that is never with the turn.
+	works bool
 
 	mu               sync.Mutex // orders deadlines, so that none undoes that of Close
 	reading, writing atomic.Int32
@@ -77,7 +81,7 @@ func (p *port) dialStream(ctx context.Context, to string) (*conn, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &conn{Conn: stream, closers: p.closingOut}, nil
+	return &conn{Conn: stream, closers: p.closingOut, works: p.layers.guest != nil}, nil
 }
 
 // acceptStream waits for the next stream of a peer.
@@ -108,12 +112,18 @@ func (c *conn) Close() error {
 		c.closers.done()
 		return nil
 	}
-	go func() {
-		defer c.closers.done()
-		c.interrupt()
-		_ = c.Conn.Close()
-	}()
+	if c.works {
+		c.finish()
+	} else {
+		go c.finish()
+	}
 	return nil
+}
+
+func (c *conn) finish() {
+	defer c.closers.done()
+	c.interrupt()
+	_ = c.Conn.Close()
 }
 
 // interrupt ends the calls that are blocked. It sets no other deadline, since

@@ -48,5 +48,8 @@ func isLocalHost(host string) bool {
 }
 
 func isSocketFile(addr string) bool {
+	if strings.HasPrefix(addr, "/ip4/") || strings.HasPrefix(addr, "/ip6/") || strings.HasPrefix(addr, "/dns") { // a multiaddr
+		return false
+	}
 	return filepath.IsAbs(addr) || strings.HasSuffix(addr, ".sock") || strings.HasPrefix(addr, "unix:") || strings.HasPrefix(addr, "@")
 }

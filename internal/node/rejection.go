@@ -86,7 +86,7 @@ func (p *port) reject(conn net.Conn, err error) {
 		if errors.Is(err, causes[i].err) {
 			frame := append(append(beginFrame(len(rejectionHead)+1), rejectionHead...), byte(i))
 			endFrame(frame)
-			_ = conn.SetWriteDeadline(time.Now().Add(rejectTime))
+			_ = conn.SetDeadline(time.Now().Add(rejectTime)) // a Write may read, for a handshake
 			if _, err := conn.Write(frame); err == nil {
 				p.counters.StreamBytesOut.Add(uint64(len(frame)))
 			}

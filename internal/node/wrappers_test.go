@@ -186,6 +186,7 @@ func TestWrappedGuestJoins(t *testing.T) {
 // Messages of memberlist do not name their senders, so the names in the
 // certificates of its sockets cannot be checked.
 func TestGuestOverTLS(t *testing.T) {
+	t.Parallel() // its handshakes outlive it, and bubbles replace crypto/rand.Reader
 	ca := newAuthority(t)
 	guest := func(name string) *swim.Node {
 		return start(t, swim.Config{Name: name, Transport: opened(interop.Listen(interop.Config{Sockets: ca.listen("shared")}))})
@@ -225,6 +226,7 @@ func (i identifying) ReadPacketIdentity(p []byte) (int, string, string, error) {
 }
 
 func TestWrappedTLSChecksNames(t *testing.T) {
+	t.Parallel() // its handshakes outlive it, and bubbles replace crypto/rand.Reader
 	ca := newAuthority(t)
 	embed := func(c net.Conn) net.Conn { return struct{ net.Conn }{c} }
 	for name, wrap := range map[string]func(*transport.TLS) swim.Transport{
@@ -395,4 +397,33 @@ func TestOwnSealerCanNameItsReasons(t *testing.T) {
 			}
 		})
 	}
+}
+
+// interop merges the state of a periodic exchange in the Close of its stream,
+// and promises that the Close of the node waits for that.
+func TestCloseWaitsForTheMergeOfAGuest(t *testing.T) {
+	bubble(t, func(t *testing.T, n network) {
+		var merging atomic.Int64
+		guest := func(name, addr string, callbacks interop.Callbacks, sync time.Duration) *swim.Node {
+			callbacks.LocalState = func(bool) []byte { return []byte(name) }
+			return n.start(name, func(c *swim.Config) {
+				c.Transport = opened(interop.Listen(interop.Config{Sockets: n.listen(addr), Callbacks: callbacks}))
+				c.Timing.SyncInterval = sync
+			})
+		}
+		a := guest("a", "127.0.0.1:1", interop.Callbacks{MergeState: func(_ []byte, join bool) {
+			if !join {
+				merging.Add(1)
+				time.Sleep(5 * time.Second)
+				merging.Add(-1)
+			}
+		}}, 30*time.Second)
+		guest("b", "127.0.0.1:2", interop.Callbacks{MergeState: func([]byte, bool) {}}, -1)
+		n.join(a, "127.0.0.1:2")
+		n.eventually("a merge", func() bool { return merging.Load() > 0 })
+		if _ = a.Close(); merging.Load() > 0 {
+			t.Error("Close has returned during MergeState")
+			time.Sleep(5 * time.Second)
+		}
+	})
 }

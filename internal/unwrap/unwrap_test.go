@@ -85,18 +85,23 @@ func TestTwoEmbeddedLayers(t *testing.T) {
 }
 
 type (
-	quick          struct{}
-	promoted       struct{ *quick }
-	promotedCopy   struct{ quick }
-	ownByValue     struct{ *quick }
-	ownByPointer   struct{ quick }
-	generic[T any] struct{}
+	quick                    struct{}
+	promoted                 struct{ *quick }
+	promotedCopy             struct{ quick }
+	ownByValue               struct{ *quick }
+	ownByPointer             struct{ quick }
+	generic[T any]           struct{}
+	genericOwn[T any]        struct{ *quick }
+	genericOwnPointer[T any] struct{ *quick }
+	genericPromoted[T any]   struct{ *quick }
 )
 
-func (*quick) Quick() bool        { return true } // short enough to be inlined
-func (ownByValue) Quick() bool    { return true }
-func (*ownByPointer) Quick() bool { return true }
-func (generic[T]) Quick() bool    { return true }
+func (*quick) Quick() bool                { return true } // short enough to be inlined
+func (ownByValue) Quick() bool            { return true }
+func (*ownByPointer) Quick() bool         { return true }
+func (generic[T]) Quick() bool            { return true }
+func (genericOwn[T]) Quick() bool         { return true }
+func (*genericOwnPointer[T]) Quick() bool { return true }
 
 func TestDeclares(t *testing.T) {
 	type Quicker interface{ Quick() bool }
@@ -105,10 +110,14 @@ func TestDeclares(t *testing.T) {
 		want  bool
 	}{
 		{new(quick), true},
-		{ownByValue{}, true},
+		{ownByValue{quick: nil}, true},
 		{new(ownByValue), true},
-		{new(ownByPointer), true},
+		{&ownByPointer{quick: quick{}}, true},
 		{generic[int]{}, true},
+		{genericOwn[int]{quick: nil}, true},
+		{&genericOwnPointer[*base]{quick: nil}, true},
+		{genericPromoted[int]{}, false},
+		{new(genericPromoted[int]), false},
 		{new(base), false},
 		{promoted{}, false},
 		{new(promoted), false},

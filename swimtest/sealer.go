@@ -14,6 +14,17 @@ import (
 //
 // The suite finds mistakes in the use of a cipher. It cannot judge the cipher.
 // It ends with a small cluster, in which sealers see the real clock.
+//
+// The suite has no sealer with another key, so a sealer that ignores its key can
+// pass. Test that yourself:
+//
+//	sealed, _ := sealerWith(otherKey).Seal(nil, []byte("hello"), nil)
+//	if _, err := sealerWith(key).Open(nil, sealed, nil); err == nil {
+//		t.Error("a message of another key opens")
+//	}
+//
+// If messages name their key, repeat it with a key of zeros under a number that
+// the receiver has no key for.
 func TestSealer(t *testing.T, newSealer func(t *testing.T) swim.Sealer) {
 	runWatched(t, sealerSentences, func(t *testing.T) func() swim.Sealer {
 		return func() swim.Sealer { return newSealer(t) }
@@ -123,6 +134,24 @@ var sealerSentences = []sentence[func() swim.Sealer]{
 		name:  "Each byte is authenticated at any size",
 		says:  saysSealer,
 		check: sealerAuthenticatesAll,
+		broad: true,
+	},
+	{
+		name:  "A tag cannot be guessed",
+		says:  saysSealer,
+		check: sealerResistsGuesses,
+		broad: true,
+	},
+	{
+		name:  "A tag cannot be made without a key",
+		says:  saysSealer,
+		check: sealerNeedsKey,
+		broad: true,
+	},
+	{
+		name:  "An opened message vouches for no other",
+		says:  saysSealer,
+		check: sealerVerifiesAgain,
 		broad: true,
 	},
 	{

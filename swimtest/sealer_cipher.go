@@ -4,17 +4,31 @@ import (
 	"bytes"
 	"encoding/binary"
 	"testing"
-	"time"
 
 	"github.com/swim-go/swim"
 )
 
-// sealerAuthenticatesAll alters empty, short and long messages, and a header
-// with a long name of a cluster. Long ones are altered near both ends and at
-// samples between.
 func sealerAuthenticatesAll(t testing.TB, newSealer func() swim.Sealer) {
-	a, b, header := newSealer(), newSealer(), noise(260)
-	for _, n := range []int{0, 1, 1400, 70_000} {
+	wantAuthenticated(t, newSealer(), newSealer(), false, 0, 1, 1400, 70_000)
+}
+
+// sealerVerifiesAgain finds a cache of the messages that were verified or
+// sealed, if its key is only a part of them.
+func sealerVerifiesAgain(t testing.TB, newSealer func() swim.Sealer) {
+	a := newSealer()
+	wantAuthenticated(t, a, newSealer(), true, 0, 1400)
+	wantAuthenticated(t, a, a, true, 0, 1400)
+}
+
+// wantAuthenticated alters messages of the given sizes, and a header with a
+// long name of a cluster. Long ones are altered near both ends and at samples
+// between. The real message is opened first or last.
+func wantAuthenticated(t testing.TB, a, b swim.Sealer, realFirst bool, sizes ...int) {
+	header, accepted := noise(260), "Open accepted it"
+	if realFirst {
+		accepted += " after the real one; verify each message in full"
+	}
+	for _, n := range sizes {
 		sealed, err := a.Seal(nil, noise(n), header)
 		if err != nil {
 			t.Fatalf("Seal of %d bytes with a header of %d: %v", n, len(header), err)
@@ -24,21 +38,24 @@ func sealerAuthenticatesAll(t testing.TB, newSealer func() swim.Sealer) {
 			_, err := b.Open(nil, bytes.Clone(sealed), header)
 			return err == nil
 		}
+		if realFirst && !opens(sealed, header) {
+			t.Fatalf("a message of %d bytes with a header of %d does not open", n, len(header))
+		}
 		flipped := func(data []byte, at int) []byte { return patched(data, at, string([]byte{data[at] ^ 1<<(at%8)})) }
 		for at := range sealed {
 			if at >= 64 && at < len(sealed)-64 && at%(n/32) != 0 {
 				continue
 			}
 			if opens(flipped(sealed, at), header) || opens(sealed[:at], header) {
-				t.Fatalf("a sealed message of %d bytes was altered or truncated at byte %d, but Open accepted it", len(sealed), at)
+				t.Fatalf("a sealed message of %d bytes was altered or truncated at byte %d, but %s", len(sealed), at, accepted)
 			}
 		}
 		for at := 0; at < len(header); at += 1 + n/10_000*5 {
 			if opens(sealed, flipped(header, at)) || opens(sealed, header[:at]) {
-				t.Fatalf("the header of a message of %d bytes was altered or truncated at byte %d, but Open accepted it", n, at)
+				t.Fatalf("the header of a message of %d bytes was altered or truncated at byte %d, but %s", n, at, accepted)
 			}
 		}
-		if !opens(sealed, header) {
+		if !realFirst && !opens(sealed, header) {
 			t.Fatalf("a message of %d bytes with a header of %d does not open", n, len(header))
 		}
 	}
@@ -75,9 +92,8 @@ func sealerVariesNonces(t testing.TB, newSealer func() swim.Sealer) {
 			try(s, true)
 		}
 	}
-	// A sealer with keys in hardware is too slow for all of them.
-	for i, start := recorded, time.Now(); i < wrapped && time.Since(start) < patience/6; i++ {
-		if i < 1<<16 {
+	for i := range countFor(wrapped-recorded, slowSealer) {
+		if recorded+i < 1<<16 {
 			seal(t, s, plain)
 		} else {
 			try(s, false)

@@ -35,6 +35,7 @@ const (
 	flawInOrder     = "a message that was overtaken is rejected"
 	flawGap         = "a gap of a thousand messages is rejected"
 	flawOneWindow   = "all senders share one window"
+	flawWideWindow  = "all senders share one window of 16,384"
 	flawFewSenders  = "a node knows 64 senders"
 	flawEarlyRecord = "a nonce is recorded before the check"
 	flawOpenInPlace = "Open returns a part of sealed"
@@ -108,7 +109,7 @@ func (s *countingSealer) Open(dst, sealed, header []byte) ([]byte, error) {
 	}
 	nonce, body := [12]byte(sealed[1:]), sealed[13:]
 	session, counter := [8]byte(nonce[:]), binary.BigEndian.Uint32(nonce[8:])
-	if s.flaw == flawOneWindow {
+	if s.flaw == flawOneWindow || s.flaw == flawWideWindow {
 		session = [8]byte{}
 	}
 	newest, known := s.newest[session]
@@ -117,6 +118,7 @@ func (s *countingSealer) Open(dst, sealed, header []byte) ([]byte, error) {
 		s.flaw == flawInOrder && counter < newest,
 		s.flaw == flawGap && counter > newest+1000,
 		s.flaw == flawOneWindow && counter+128 < newest,
+		s.flaw == flawWideWindow && counter+1<<14 < newest,
 		s.flaw == flawFewSenders && !known && len(s.newest) == 64:
 		return nil, errBroken
 	case s.flaw == flawEarlyRecord:
@@ -145,7 +147,7 @@ func subtleSealers() (all []broken[func() swim.Sealer]) {
 	for _, group := range [][]string{
 		{"Messages of any size and content open", flawLarge, flawZeros, flawOverhead},
 		{"Messages can be lost and reordered", flawInOrder, flawGap},
-		{"New and restarted nodes are understood", flawOneWindow, flawFewSenders},
+		{"New and restarted nodes are understood", flawOneWindow, flawWideWindow, flawFewSenders},
 		{"A forgery does not block the real message", flawEarlyRecord},
 		{"Results share no memory with arguments or each other", flawOpenInPlace},
 		{"Spare capacity is neither trusted nor overwritten", flawHeaderSpare, flawDirty},

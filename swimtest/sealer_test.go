@@ -66,7 +66,7 @@ func TestBrokenSealers(t *testing.T) {
 		}
 	}
 	var inside atomic.Int32
-	catches(t, sealerSentences, false, slices.Concat(subtleSealers(), []broken[func() swim.Sealer]{
+	catches(t, sealerSentences, false, slices.Concat(subtleSealers(), forgeableSealers(), []broken[func() swim.Sealer]{
 		{
 			fault: "each sealer has a key of its own", sentence: "A node opens messages of another node",
 			also: []string{"Seal appends to dst", "Open appends to dst", "Methods can be called concurrently"},

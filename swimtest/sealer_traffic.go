@@ -73,12 +73,23 @@ func sealerToleratesLoss(t testing.TB, newSealer func() swim.Sealer) {
 }
 
 // sealerAcceptsNewNodes has a node meet senders that count from the start, and
-// receivers that have missed all before.
+// receivers that have missed all before. The oldest sender is ahead by more than
+// the usual windows against replay hold.
 func sealerAcceptsNewNodes(t testing.TB, newSealer func() swim.Sealer) {
 	a, b := newSealer(), newSealer()
 	for range 200 {
 		wantPassed(t, "between two nodes", a, b, secret(20))
 	}
+	quiet, plain := newSealer(), secret(20)
+	wantPassed(t, "from a third node", quiet, b, plain)
+	for i := range countFor(1<<14+1000, slowSealer) {
+		if i%500 == 0 {
+			wantPassed(t, fmt.Sprintf("after %d messages of one node", 200+i), a, b, plain)
+		} else {
+			seal(t, a, plain)
+		}
+	}
+	wantPassed(t, "from a quiet node, after thousands of messages of another (keep a window for each sender)", quiet, b, plain)
 	var all []swim.Sealer
 	for i := range 70 {
 		s := newSealer()

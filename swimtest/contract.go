@@ -33,7 +33,8 @@ type sentence[L any] struct {
 	// may fail together with any of them.
 	broad bool
 	// slow marks a check that can take a minute on a busy machine, with the
-	// race detector and a layer that uses reflection.
+	// race detector and a layer that uses reflection. TestTransport runs it
+	// only once.
 	slow bool
 }
 

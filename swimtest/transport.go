@@ -1,6 +1,7 @@
 package swimtest
 
 import (
+	"slices"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -41,7 +42,8 @@ func TestTransport(t *testing.T, listen func(t *testing.T) swim.Transport) {
 	if _, ok := probe.(swim.IdentifyingTransport); ok {
 		s.run(t, identitySentences, s.network)
 		t.Run("ReadPacketIdentity replaces ReadPacket", func(t *testing.T) {
-			s.run(t, packetSentences, func(t *testing.T) network {
+			quick := slices.DeleteFunc(slices.Clone(packetSentences), func(s sentence[network]) bool { return s.slow })
+			s.run(t, quick, func(t *testing.T) network {
 				return func() swim.Transport { return readsIdentity{s.network(t)().(swim.IdentifyingTransport)} }
 			})
 		})
@@ -124,6 +126,12 @@ var packetSentences = guarded([]sentence[network]{
 		check: packetsUnaltered,
 	},
 	{
+		name:  "Equal packets arrive each time",
+		says:  saysFirst,
+		check: equalPacketsArrive,
+		broad: true,
+	},
+	{
 		name:  "Packets of a flood arrive unaltered or not at all",
 		says:  saysPackets,
 		check: packetsSurviveFlood,
@@ -142,6 +150,13 @@ var packetSentences = guarded([]sentence[network]{
 		name:  "Packets reach a restarted peer",
 		says:  saysFirst,
 		check: packetsReachRestarted,
+	},
+	{
+		name:  "Packets reach many peers, and new ones after those",
+		says:  saysFirst,
+		check: packetsReachMany,
+		slow:  true,
+		broad: true,
 	},
 	{
 		name:  "Packets reach Addr",

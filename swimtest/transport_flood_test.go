@@ -128,6 +128,7 @@ func (f *framed) Close() error {
 
 func TestFloodFindsTruncatedPackets(t *testing.T) {
 	effort.Long(t)
+	t.Parallel() // it mostly waits
 	for name, hangUp := range map[string]bool{"goes on": false, "hangs up": true} {
 		t.Run(name, func(t *testing.T) {
 			w := new(witness)

@@ -6,6 +6,7 @@ import (
 	"net"
 	"net/netip"
 	"runtime"
+	"slices"
 	"testing"
 	"time"
 
@@ -18,14 +19,30 @@ func packetsUnaltered(t testing.TB, listen network) {
 	for _, n := range []int{1, 2, 60, 512, 1000, 1399, 1400} {
 		sent = append(sent, pattern(n))
 	}
+	// Bytes that a transport may take for padding, a delimiter or an escape.
+	for _, edge := range []string{"\x00", "\xff", "\x80", " ", "\r\n", "\\", "="} {
+		run := bytes.Repeat([]byte(edge), 3)
+		sent = append(sent, slices.Concat(run, pattern(20), run, pattern(21), run))
+	}
+	sent = append(sent, make([]byte, 16), make([]byte, fullPacket))
 	for i, p := range sent {
 		b.arrives(t, "a packet", func() error { return a.WritePacket(p, b.Addr()) }, func(r received) bool {
 			which := sameAsOne(r.data, sent)
 			if which < 0 {
-				t.Fatalf("a packet of %d bytes arrived that was not sent; the last had %d", len(r.data), len(p))
+				t.Fatalf("a packet of %d bytes arrived that was not sent: %.60q; the last had %d: %.60q", len(r.data), r.data, len(p), p)
 			}
 			return which == i
 		})
+	}
+}
+
+// Only the node can tell a repeated packet from a new one with the same bytes.
+func equalPacketsArrive(t testing.TB, listen network) {
+	a, b := open(t, listen), open(t, listen)
+	for _, label := range []string{"a packet", "a packet that equals the one before", "a packet that equals the two before"} {
+		b.arrives(t, label,
+			func() error { return a.WritePacket([]byte("again"), b.Addr()) },
+			func(r received) bool { return string(r.data) == "again" })
 	}
 }
 

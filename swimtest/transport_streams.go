@@ -135,6 +135,18 @@ var streamSentences = guarded([]sentence[network]{
 		check: dialClosed,
 	},
 	{
+		name:  "Failed dials and ended streams use up nothing",
+		says:  saysApart,
+		check: endedStreamsFreeSlots,
+		broad: true,
+	},
+	{
+		name:  "Failed dials do not block a living or restarted peer",
+		says:  saysFirst,
+		check: failedDialsBlockNothing,
+		broad: true,
+	},
+	{
 		name:  "AcceptStream waits for a stream",
 		says:  saysAccept,
 		check: acceptWaits,

@@ -97,7 +97,7 @@ func dialing(alter func(c *faultyConn)) func(t *testing.T) network {
 }
 
 func TestBrokenStreams(t *testing.T) {
-	catches(t, streamSentences, true, slices.Concat(plantedInDeadlines, plantedInClose, plantedInLoad, []broken[network]{
+	catches(t, streamSentences, true, slices.Concat(plantedInDeadlines, plantedInClose, plantedInLoad, plantedInDials, []broken[network]{
 		{
 			fault: "large writes are altered", sentence: "Streams are reliable",
 			also: []string{"Data written before Close arrives", "Streams carry bytes in parts of any size"},

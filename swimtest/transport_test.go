@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net"
 	"os"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -19,6 +20,7 @@ import (
 
 func TestGoodTransport(t *testing.T) {
 	effort.Long(t)
+	t.Parallel() // it mostly waits
 	n := transport.NewMemoryNetwork(1)
 	TestTransport(t, func(t *testing.T) swim.Transport { return named{listenMemory(t, n)} })
 }
@@ -26,6 +28,7 @@ func TestGoodTransport(t *testing.T) {
 // A transport without streams.
 func TestGoodTransportWithoutStreams(t *testing.T) {
 	effort.Long(t)
+	t.Parallel() // it mostly waits
 	n := transport.NewMemoryNetwork(1)
 	TestTransport(t, func(t *testing.T) swim.Transport { return struct{ swim.Transport }{listenMemory(t, n)} })
 }
@@ -409,7 +412,7 @@ func TestBrokenTransports(t *testing.T) {
 			fault: "it is invalid", sentence: "Validate accepts a valid layer",
 			bind: networkOf(func(_ *testing.T, s *faultyTransport) { s.validate = errBroken }),
 		},
-	}, plantedInPackets...))
+	}, slices.Concat(plantedInPackets, plantedInTables)...))
 }
 
 // inOtherNotation makes transports whose Addr has 127.0.0.1, and whose packets

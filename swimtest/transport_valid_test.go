@@ -76,6 +76,9 @@ func TestUnusualTransportsPass(t *testing.T) {
 		"an outage that only the fast timing minds": {transportClusterSentences, briefOutages, "trying the default timing"},
 	} {
 		t.Run(name, func(t *testing.T) {
+			if c.sentences[0].name == packetSentences[0].name {
+				effort.Exhaustive(t) // their busy loops take seconds on one processor
+			}
 			w := new(witness)
 			for _, s := range c.sentences {
 				repeatable.Test(t, func(t *testing.T) { observe(w, t, &s, c.bind) })

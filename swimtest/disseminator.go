@@ -210,7 +210,7 @@ func disseminatorQueues(t testing.TB, newDisseminator func() swim.Disseminator) 
 	}
 	d.Add(u)
 	if got := d.Fill(nil, roomOf(wide, 3)); len(got) != 1 || got[0] != u {
-		t.Errorf("Fill returned %+v, want %+v", got, u)
+		t.Errorf("Fill returned %s, want %s", described(got...), described(u))
 	}
 }
 
@@ -292,8 +292,8 @@ func disseminatorLen(t testing.TB, newDisseminator func() swim.Disseminator) {
 
 // disseminatorIsBounded adds updates about many members, and by many accusers
 // of one, until at most two thirds of them are queued. It accepts any limit
-// below 10,000 updates. It does not add more, since Add may take time in
-// proportion to the queue.
+// below 10,000 updates. It adds no more than it has to, since Add may take time
+// in proportion to the queue.
 func disseminatorIsBounded(t testing.TB, newDisseminator func() swim.Disseminator) {
 	const step, last, textBytes = 500, 15_000, 4000
 	for _, flood := range []struct {
@@ -304,18 +304,31 @@ func disseminatorIsBounded(t testing.TB, newDisseminator func() swim.Disseminato
 		{"accusers of one member", func(i int) wire.Update { return suspicion("a", 1, fmt.Sprint("node-", i)) }},
 	} {
 		d, before, added := newDisseminator(), liveBytes(), 0
-		for added == 0 || added < last && d.Len() > added*2/3 {
-			for range step {
+		addUpTo := func(total int) {
+			for ; added < total; added++ {
 				u := flood.update(added)
 				u.From += strings.Repeat(" ", textBytes)
 				d.Add(u)
-				added++
 			}
 		}
-		if n := d.Len(); n >= added {
-			t.Errorf("after %d %s, all %d updates are queued; drop some", added, flood.of, n)
-		} else if grown := liveBytes() - before; grown > added*textBytes*5/6 {
-			t.Errorf("after %d %s, %d updates are queued in %d bytes", added, flood.of, n, grown)
+		for added == 0 || added < last && d.Len() > added*2/3 {
+			addUpTo(added + step)
+		}
+		if d.Len() >= added {
+			t.Fatalf("after %d %s, all updates are queued; set a limit below 10,000, and drop some at it", added, flood.of)
+		}
+		// A slice that is cut at its front holds dropped updates until it
+		// grows again. Only a leak keeps pace with further ones.
+		for {
+			grown, allowed := liveBytes()-before, added*textBytes*5/6
+			if grown <= allowed {
+				break
+			}
+			if added > last {
+				t.Fatalf("after %d %s with %d bytes each, %d updates are queued in %d bytes, want at most %d; "+
+					"remove a dropped update from each map and slice", added, flood.of, textBytes, d.Len(), grown, allowed)
+			}
+			addUpTo(min(2*added, last*4/3))
 		}
 		runtime.KeepAlive(d)
 	}

@@ -1,6 +1,7 @@
 package swimtest
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -84,7 +85,14 @@ func (q *checkedQueue) fill(dst []wire.Update, bytes int) int {
 	return len(added)
 }
 
-func described(u wire.Update) string { return fmt.Sprintf("%.300q", fmt.Sprintf("%+v", u)) }
+// described returns the fields of updates as printable text.
+func described(updates ...wire.Update) string {
+	all := make([]string, len(updates))
+	for i, u := range updates {
+		all[i] = fmt.Sprintf("%.300q", fmt.Sprintf("%+v", u))
+	}
+	return cmp.Or(strings.Join(all, ", "), "nothing")
+}
 
 // about describes the queued updates about a member.
 func (q *checkedQueue) about(name string) (all []string) {

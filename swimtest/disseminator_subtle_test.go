@@ -4,8 +4,10 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"unicode/utf8"
 
 	"github.com/swim-go/swim"
+	"github.com/swim-go/swim/disseminator"
 	"github.com/swim-go/swim/internal/effort"
 	"github.com/swim-go/swim/wire"
 )
@@ -30,6 +32,9 @@ func queueWith(flaw string) func() swim.Disseminator {
 
 // beforeCause is no flaw: the queue is older than Update.Cause.
 const beforeCause = "it has no Cause"
+
+// reslices is no flaw: the array of the queue holds dropped updates for a while.
+const reslices = "it holds 1000 and drops by slicing"
 
 const (
 	flawCause       = "the Cause of a failure is lost"
@@ -87,7 +92,9 @@ func (q *listQueue) Add(u wire.Update) {
 		}
 	}
 	q.entries = slices.DeleteFunc(q.entries, func(e listEntry) bool { return e.Name == u.Name && q.supersedes(&u.Member, &e.Member) })
-	if q.entries = append(q.entries, added); len(q.entries) > 64 {
+	if q.entries = append(q.entries, added); q.flaw == reslices {
+		q.entries = q.entries[max(0, len(q.entries)-1000):]
+	} else if len(q.entries) > 64 {
 		if q.entries = slices.Delete(q.entries, 0, 1); q.flaw == flawDrift {
 			q.drift = 1
 		}
@@ -137,6 +144,21 @@ func (q *listQueue) Len() int { return len(q.entries) + q.drift }
 func TestListQueuePasses(t *testing.T) {
 	effort.Long(t)
 	TestDisseminator(t, queueWith(beforeCause))
+}
+
+func TestReslicedQueueIsBounded(t *testing.T) {
+	effort.Long(t)
+	disseminatorIsBounded(t, queueWith(reslices))
+}
+
+func TestLostTokenIsPrintable(t *testing.T) {
+	w := new(witness)
+	observe(w, t, &disseminatorSentences[0], always(func() swim.Disseminator {
+		return &faultyDisseminator{add: func(p *disseminator.Piggyback, u wire.Update) { u.Token = ""; p.Add(u) }}
+	}))
+	if said := w.said(); !strings.Contains(said, "Token:") || !utf8.ValidString(said) || strings.Contains(said, "\x00") {
+		t.Errorf("want a failure in printable text, got %q", said)
+	}
 }
 
 // subtleDisseminators returns disseminators that work with a few usual updates.

@@ -225,7 +225,6 @@ func TestBrokenDisseminators(t *testing.T) {
 		},
 		{
 			fault: "Len counts members", sentence: "Len returns the number of updates",
-			also: []string{"Memory is bounded"}, // which uses Len
 			bind: like(func() swim.Disseminator {
 				return &faultyDisseminator{len: func(p *disseminator.Piggyback) int { return min(p.Len(), 2) }}
 			}),

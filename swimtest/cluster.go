@@ -50,9 +50,10 @@ type Cluster struct {
 	addrs  []string // of the transports of Nodes
 	paused map[*swim.Node]pause
 
-	timeout   time.Duration // of Await
-	elsewhere bool          // the nodes do not use their endpoints on Network
-	polls     *atomic.Int64 // grows while the goroutine of the test is not stuck
+	timeout   time.Duration     // of Await
+	elsewhere bool              // the nodes do not use their endpoints on Network
+	polls     *atomic.Int64     // grows while the goroutine of the test is not stuck
+	started   chan<- *swim.Node // if not nil, it gets each node before its join
 }
 
 // testLog writes to the log of a test until the test ends: a node that was
@@ -80,9 +81,13 @@ func (l *testLog) end() {
 
 // NewCluster starts n nodes named node-0, node-1 and so on, and returns when
 // all of them know each other and would notice a killed one at once. configure
-// may change the configuration of each node, its Transport included; it may be
-// nil. The nodes write warnings and errors to the log of the test, and are
-// closed when it ends. With real sockets, call it outside testing/synctest.
+// may change the configuration of each node; it may be nil. cfg.Transport is nil
+// in it, and a node gets an endpoint on Network if it stays so. To wrap an
+// endpoint, pass 0 for n, and call [Cluster.Start] with a configure that calls
+// Network.Listen.
+//
+// The nodes write warnings and errors to the log of the test, and are closed
+// when it ends. With real sockets, call it outside testing/synctest.
 func NewCluster(t testing.TB, n int, configure func(i int, cfg *swim.Config)) *Cluster {
 	t.Helper()
 	c := emptyCluster(t, 1)
@@ -182,6 +187,9 @@ func (c *Cluster) Start(configure func(i int, cfg *swim.Config)) *swim.Node {
 		c.t.Fatalf("starting %s: %v", cfg.Name, err)
 	}
 	c.t.Cleanup(func() { _ = n.Close() })
+	if c.started != nil {
+		c.started <- n
+	}
 	if running := c.Running(); len(running) > 0 {
 		if err := n.Join(c.t.Context(), running[0].Local().Addr); err != nil {
 			c.t.Fatalf("%s joins: %v", cfg.Name, err)

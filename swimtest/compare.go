@@ -20,9 +20,11 @@ const compareRuns = 3
 // name. Each figure is the range of three runs. Use go test -v to see it. Do not
 // call Compare in a bubble of testing/synctest: it makes its own.
 //
-// A variant is like configure of [NewCluster]. It is called several times for
+// A variant changes the configuration of node i. It is called several times for
 // each i, and has to make new layers each time. cfg.Transport already holds the
-// node's *transport.Memory, so a variant can wrap it or replace it.
+// node's *transport.Memory, so a variant can wrap it or replace it. In configure
+// of [NewCluster] it is nil: docs/measuring.md shows how to use such a variant
+// with [Cluster.Measure].
 //
 // A variant that cannot run in a bubble is measured once, in real time: one
 // with sockets, with goroutines that outlive their node, or with channels that
@@ -30,8 +32,9 @@ const compareRuns = 3
 // variant replaces the Transport, a last row has the default on UDP over the
 // loopback interface, as a baseline.
 //
-// A broken variant does not fail the test. Its row has "never", or the reason
-// why its cluster did not start.
+// A variant that is invalid, loses messages or blocks does not fail the test.
+// Its row has "never", or the reason why it has no figures. A panic in a method
+// of a layer ends the process, as it does in any node.
 func Compare(t *testing.T, n int, variants map[string]func(int, *swim.Config)) {
 	t.Helper()
 	if inBubble() {
@@ -77,11 +80,11 @@ func compareAll(t *testing.T, n int, variants map[string]func(int, *swim.Config)
 	if slices.ContainsFunc(rows, func(row *contender) bool { return row.replaces && row.failure == "" }) {
 		baseline := &contender{name: "default on UDP", configure: onLoopback, replaces: true, realTime: true}
 		all = append(all, baseline)
-		wg.Go(func() { baseline.record(baseline.runInRealTime(t, n)) })
+		wg.Go(func() { baseline.record(baseline.runInRealTime(t, n, blockedLimit)) })
 	}
 	for _, row := range rows {
 		if row.realTime && row.failure == "" {
-			row.record(row.runInRealTime(t, n))
+			row.record(row.runInRealTime(t, n, blockedLimit))
 		}
 	}
 	wg.Wait()

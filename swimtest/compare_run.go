@@ -11,9 +11,11 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/swim-go/swim"
 )
 
-// A run is one cluster of one variant. Whatever its layers do, it ends with a
+// A run is one cluster of one variant. Unless a layer panics, it ends with a
 // result, and leaves the test running.
 
 const (
@@ -23,6 +25,9 @@ const (
 	// joinLimit is the maximum duration of a join, and stuckLimit that of any
 	// call into a node, on the clock of the run.
 	joinLimit, stuckLimit = 20 * time.Second, 30 * time.Second
+	// blockedLimit is the maximum real time for which the protocol of a node
+	// stands still. Its peers have declared it failed by then.
+	blockedLimit = 5 * time.Second
 	// stuckChecks is the number of looks at the progress within a limit. A
 	// pause of the whole process counts as one.
 	stuckChecks = 20
@@ -131,10 +136,11 @@ func contained(t *testing.T, polls *atomic.Int64, limit time.Duration, f func(*C
 	}
 }
 
-// run measures one cluster of v on the clock of the caller.
-func (v *contender) run(t *testing.T, n int, polls *atomic.Int64, limit time.Duration) runResult {
+// run measures one cluster of v on the clock of the caller. started, if not nil,
+// gets each node and needs room for all.
+func (v *contender) run(t *testing.T, n int, polls *atomic.Int64, limit time.Duration, started chan<- *swim.Node) runResult {
 	return contained(t, polls, stuckLimit, func(c *Cluster, tb *runTB) runResult {
-		c.timeout, c.elsewhere = limit, v.replaces
+		c.timeout, c.elsewhere, c.started = limit, v.replaces, started
 		c.populate(n, v.configureOn(c))
 		warnings := tb.warnings() // later ones follow from the experiments
 		report, notes := c.measure()
@@ -142,8 +148,34 @@ func (v *contender) run(t *testing.T, n int, polls *atomic.Int64, limit time.Dur
 	})
 }
 
-func (v *contender) runInRealTime(t *testing.T, n int) runResult {
-	return v.run(t, n, new(atomic.Int64), realSchedule.limit)
+// runInRealTime abandons the run if the protocol of a node stands still for the
+// given time. The run would wait out one limit after another, for over a minute.
+func (v *contender) runInRealTime(t *testing.T, n int, blocked time.Duration) runResult {
+	started, results := make(chan *swim.Node, n), make(chan runResult, 1)
+	go func() { results <- v.run(t, n, new(atomic.Int64), realSchedule.limit, started) }()
+	var nodes []*swim.Node
+	for tick := time.Tick(blocked / 5); ; {
+		select {
+		case result := <-results:
+			return result
+		case node := <-started:
+			nodes = append(nodes, node)
+		case <-tick:
+			if i := slices.IndexFunc(nodes, func(node *swim.Node) bool { return standsStill(node, blocked) }); i >= 0 {
+				for _, node := range nodes {
+					go node.Close() // that of a blocked node may not return
+				}
+				failure := fmt.Sprintf("%s stood still for %v: a layer blocks", nodes[i].Local().Name, blocked)
+				return runResult{failure: failure, stuck: true}
+			}
+		}
+	}
+}
+
+// standsStill reports whether Stats, which waits for the protocol, takes longer
+// than limit.
+func standsStill(node *swim.Node, limit time.Duration) bool {
+	return !advancing(func() int64 { return 0 }, limit, func() { node.Stats() })
 }
 
 // runInBubble runs v in virtual time. It reports false if time stands still, and
@@ -162,7 +194,7 @@ func (v *contender) runInBubble(t *testing.T, n int) (runResult, bool) {
 				// Certificates and tokens of the test are not valid in 2000.
 				time.Sleep(time.Until(now))
 				go countTicks(bubble.Context(), &ticks)
-				r := v.run(t, n, &polls, virtualSchedule(0).limit)
+				r := v.run(t, n, &polls, virtualSchedule(0).limit, nil)
 				mu.Lock()
 				defer mu.Unlock()
 				result = &r

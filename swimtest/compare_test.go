@@ -14,6 +14,7 @@ import (
 	"github.com/swim-go/swim"
 	"github.com/swim-go/swim/codec"
 	"github.com/swim-go/swim/internal/effort"
+	"github.com/swim-go/swim/internal/repeatable"
 	"github.com/swim-go/swim/selector"
 	"github.com/swim-go/swim/transport"
 	"github.com/swim-go/swim/wire"
@@ -89,7 +90,7 @@ func wantRows(t *testing.T, variants map[string]func(int, *swim.Config), pattern
 }
 
 func TestCompareBrokenVariants(t *testing.T) {
-	effort.Long(t)
+	effort.Exhaustive(t)
 	shared := new(selector.RoundRobin)
 	wantRows(t, map[string]func(int, *swim.Config){
 		"blind":  func(_ int, cfg *swim.Config) { cfg.Selector = new(probesNone) },
@@ -125,6 +126,57 @@ func TestCompareBrokenVariants(t *testing.T) {
 		`wraps N \d{4}\S* N N N 0$`,
 		"blind: .* did not see node-. fail after its vanish",
 	)
+}
+
+// blockedSelector never returns from Remove, or with early from Add.
+type blockedSelector struct {
+	selector.Random
+	early bool
+}
+
+func (s *blockedSelector) Add(ref wire.Ref, m wire.Member, rng *rand.Rand) {
+	if s.early {
+		select {}
+	}
+	s.Random.Add(ref, m, rng)
+}
+
+func (*blockedSelector) Remove(wire.Ref) { select {} }
+
+func TestBlockedRunIsAbandoned(t *testing.T) {
+	effort.Long(t)
+	v := &contender{configure: func(_ int, cfg *swim.Config) { cfg.Selector = &blockedSelector{early: true} }}
+	if got := v.runInRealTime(t, 4, 100*time.Millisecond).failure; !strings.Contains(got, "stood still for 100ms: a layer blocks") {
+		t.Errorf("the failure is %q", got)
+	}
+}
+
+// The protocol holds a lock while the selector blocks, which stops virtual time.
+func TestCompareBlockedSelector(t *testing.T) {
+	effort.Exhaustive(t)
+	wantRows(t, map[string]func(int, *swim.Config){
+		"blocks": func(_ int, cfg *swim.Config) { cfg.Selector = new(blockedSelector) },
+	}, "default N N N N N 0$", "blocks .*a layer blocks")
+}
+
+// The way of docs/measuring.md to measure a variant that wraps its endpoint.
+func TestMeasureWrappedEndpoints(t *testing.T) {
+	repeatable.Test(t, func(t *testing.T) {
+		c := NewCluster(t, 0, nil)
+		for range minMeasured {
+			c.Start(func(_ int, cfg *swim.Config) {
+				endpoint, err := c.Network.Listen(cfg.Name)
+				if err != nil {
+					t.Fatal(err)
+				}
+				cfg.Transport = struct{ swim.StreamTransport }{endpoint}
+			})
+		}
+		c.AwaitMembers()
+		if r := c.Measure(); max(r.Spread, r.Kill, r.Vanish) >= Unmeasured || r.FalseFailures < 0 {
+			t.Errorf("a figure is missing: %+v", r)
+		}
+	})
 }
 
 // A pool that is made on first use must not belong to the first bubble.
@@ -175,6 +227,7 @@ func outsideBubbles(t *testing.T) map[string]func(int, *swim.Config) {
 
 func TestCompareRehearses(t *testing.T) {
 	effort.Long(t)
+	t.Parallel() // it mostly waits
 	for name, configure := range outsideBubbles(t) {
 		v := &contender{configure: configure}
 		if v.rehearse(t); !v.realTime || v.replaces != (name == "sockets") || v.failure != "" {

@@ -19,6 +19,7 @@ type listQueue struct {
 	entries []listEntry
 	retired []wire.Update
 	drift   int
+	sliced  int // if set, the limit, at which it cuts its front off
 }
 
 type listEntry struct {
@@ -32,9 +33,6 @@ func queueWith(flaw string) func() swim.Disseminator {
 
 // beforeCause is no flaw: the queue is older than Update.Cause.
 const beforeCause = "it has no Cause"
-
-// reslices is no flaw: the array of the queue holds dropped updates for a while.
-const reslices = "it holds 1000 and drops by slicing"
 
 const (
 	flawCause       = "the Cause of a failure is lost"
@@ -92,8 +90,8 @@ func (q *listQueue) Add(u wire.Update) {
 		}
 	}
 	q.entries = slices.DeleteFunc(q.entries, func(e listEntry) bool { return e.Name == u.Name && q.supersedes(&u.Member, &e.Member) })
-	if q.entries = append(q.entries, added); q.flaw == reslices {
-		q.entries = q.entries[max(0, len(q.entries)-1000):]
+	if q.entries = append(q.entries, added); q.sliced > 0 {
+		q.entries = q.entries[max(0, len(q.entries)-q.sliced):]
 	} else if len(q.entries) > 64 {
 		if q.entries = slices.Delete(q.entries, 0, 1); q.flaw == flawDrift {
 			q.drift = 1
@@ -146,9 +144,12 @@ func TestListQueuePasses(t *testing.T) {
 	TestDisseminator(t, queueWith(beforeCause))
 }
 
+// The number of dropped updates that an array holds depends on when it grew last.
 func TestReslicedQueueIsBounded(t *testing.T) {
 	effort.Long(t)
-	disseminatorIsBounded(t, queueWith(reslices))
+	for _, limit := range []int{300, 330, 1000} {
+		disseminatorIsBounded(t, func() swim.Disseminator { return &listQueue{sliced: limit} })
+	}
 }
 
 func TestLostTokenIsPrintable(t *testing.T) {

@@ -10,6 +10,7 @@ import (
 	"net"
 	"strconv"
 	"sync/atomic"
+	"strings"
 	"testing"
 	"time"
 
@@ -44,6 +45,9 @@ func TestContract(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
+			if strings.HasSuffix(name, "IPv6") {
+				effort.Exhaustive(t)
+			}
 			swimtest.TestTransport(t, func(t *testing.T) swim.Transport {
 				tr, err := listen(t)
 				if err != nil {
@@ -58,7 +62,7 @@ func TestContract(t *testing.T) {
 // A network that loses every fifth packet, repeats, delays and reorders keeps
 // it too.
 func TestContractOverBadNetwork(t *testing.T) {
-	effort.Long(t)
+	effort.Exhaustive(t)
 	memory := transport.NewMemoryNetwork(1)
 	memory.SetFaults(transport.Faults{
 		Loss: 0.2, Duplicate: 0.2, MaxDelay: 5 * time.Millisecond, Reorder: 0.2,

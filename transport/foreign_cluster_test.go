@@ -62,6 +62,9 @@ func TestContractOverOwnSockets(t *testing.T) {
 	effort.Long(t)
 	for name, secure := range map[string]func() transport.TLSConfig{"TCP": nil, "TLS": cluster(t)} {
 		t.Run(name, func(t *testing.T) {
+			if secure == nil {
+				effort.Exhaustive(t)
+			}
 			swimtest.TestTransport(t, func(t *testing.T) swim.Transport { return overOwnSockets(t, secure, new(atomic.Int64)) })
 		})
 	}

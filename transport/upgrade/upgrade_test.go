@@ -57,6 +57,9 @@ func TestContract(t *testing.T) {
 	effort.Long(t)
 	for _, scheme := range []string{"http", "https"} {
 		t.Run(scheme, func(t *testing.T) {
+			if scheme == "https" {
+				effort.Exhaustive(t)
+			}
 			swimtest.TestTransport(t, func(t *testing.T) swim.Transport {
 				l, server := serve(t)
 				var d Dialer

@@ -5,7 +5,7 @@ go 1.26.0
 require (
 	github.com/hashicorp/go-metrics v0.6.1
 	github.com/hashicorp/go-sockaddr v1.0.7
-	github.com/swim-go/swim v0.0.0-20261226102609-164c2906b530
+	github.com/swim-go/swim v0.0.0-20261226123306-ce1bc548df91
 )
 
 require (

@@ -9,8 +9,8 @@ import (
 	"math/big"
 	"net"
 	"strconv"
-	"sync/atomic"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 

@@ -14,7 +14,6 @@ import (
 	"github.com/swim-go/swim"
 	"github.com/swim-go/swim/codec"
 	"github.com/swim-go/swim/internal/effort"
-	"github.com/swim-go/swim/internal/repeatable"
 	"github.com/swim-go/swim/selector"
 	"github.com/swim-go/swim/transport"
 	"github.com/swim-go/swim/wire"
@@ -157,26 +156,6 @@ func TestCompareBlockedSelector(t *testing.T) {
 	wantRows(t, map[string]func(int, *swim.Config){
 		"blocks": func(_ int, cfg *swim.Config) { cfg.Selector = new(blockedSelector) },
 	}, "default N N N N N 0$", "blocks .*a layer blocks")
-}
-
-// The way of docs/measuring.md to measure a variant that wraps its endpoint.
-func TestMeasureWrappedEndpoints(t *testing.T) {
-	repeatable.Test(t, func(t *testing.T) {
-		c := NewCluster(t, 0, nil)
-		for range minMeasured {
-			c.Start(func(_ int, cfg *swim.Config) {
-				endpoint, err := c.Network.Listen(cfg.Name)
-				if err != nil {
-					t.Fatal(err)
-				}
-				cfg.Transport = struct{ swim.StreamTransport }{endpoint}
-			})
-		}
-		c.AwaitMembers()
-		if r := c.Measure(); max(r.Spread, r.Kill, r.Vanish) >= Unmeasured || r.FalseFailures < 0 {
-			t.Errorf("a figure is missing: %+v", r)
-		}
-	})
 }
 
 // A pool that is made on first use must not belong to the first bubble.

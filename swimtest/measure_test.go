@@ -331,3 +331,28 @@ func TestSocketsInABubble(t *testing.T) {
 		}
 	})
 }
+
+// The way of docs/measuring.md to measure a variant that wraps its endpoint.
+func TestMeasureWrappedEndpoints(t *testing.T) {
+	variant := func(_ int, cfg *swim.Config) {
+		cfg.Transport = struct{ swim.StreamTransport }{cfg.Transport.(*transport.Memory)}
+	}
+	repeatable.Test(t, func(t *testing.T) {
+		c := swimtest.NewCluster(t, 0, nil)
+		for range 32 {
+			c.Start(func(i int, cfg *swim.Config) {
+				endpoint, err := c.Network.Listen(cfg.Name)
+				if err != nil {
+					t.Fatal(err)
+				}
+				cfg.Transport = endpoint
+				variant(i, cfg)
+			})
+		}
+		c.AwaitMembers()
+		report := c.Measure()
+		if max(report.Spread, report.Kill, report.Vanish) >= swimtest.Unmeasured || report.FalseFailures < 0 {
+			t.Errorf("a figure is missing: %+v", report)
+		}
+	})
+}

@@ -17,6 +17,14 @@ func TestContract(t *testing.T) {
 	})
 }
 
+func TestAnotherKeyDoesNotOpen(t *testing.T) {
+	key := newKey()
+	sealed, _ := (&fipsSealer{Keys: [][]byte{newKey()}}).Seal(nil, []byte("hello"), nil)
+	if _, err := (&fipsSealer{Keys: [][]byte{key}}).Open(nil, sealed, nil); err == nil {
+		t.Error("a message of another key opens")
+	}
+}
+
 func TestContractInARotation(t *testing.T) {
 	old, key := newKey(), newKey()
 	made := 0

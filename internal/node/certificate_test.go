@@ -81,3 +81,23 @@ func TestWatchesAreRenewed(t *testing.T) {
 		}
 	})
 }
+
+// keptAlive is a stream that counts the calls of SetKeepAliveConfig.
+type keptAlive struct {
+	net.Conn
+	calls *atomic.Int64
+}
+
+func (k keptAlive) SetKeepAliveConfig(net.KeepAliveConfig) error { k.calls.Add(1); return nil }
+
+func TestWrappedWatchesAreRenewedAndKeptAlive(t *testing.T) {
+	bubble(t, func(t *testing.T, n network) {
+		overdue, keepAlives := new(atomic.Int64), new(atomic.Int64)
+		wrap := func(c net.Conn) net.Conn { return struct{ net.Conn }{keptAlive{c, keepAlives}} }
+		n.start("a2", func(c *swim.Config) { c.Name, c.Transport = "a", restreamed{expiring{n.listen("a"), overdue}, wrap} })
+		n.join(n.start("b"), "a")
+		if n.pass(5 * time.Minute); overdue.Load() != 0 || keepAlives.Load() == 0 {
+			t.Errorf("%d streams were overdue, and %d got keep-alives", overdue.Load(), keepAlives.Load())
+		}
+	})
+}

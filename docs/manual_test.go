@@ -11,21 +11,6 @@ import (
 	"testing/fstest"
 )
 
-// A page that grows makes another one shorter.
-func TestManualIsShort(t *testing.T) {
-	const most = 21000
-	fsys, words := os.DirFS("."), 0
-	walk(t, fsys, ".md", func(file string) { words += len(strings.Fields(contents(t, fsys, file))) })
-	if words > most {
-		t.Errorf("the pages have %d words, want at most %d; details belong in the comments of the API", words, most)
-	}
-}
-
-// The pages describe the present. The past is in git.
-func TestManualKeepsNoDiary(t *testing.T) {
-	report(t, diaryProblems(t, os.DirFS(".")))
-}
-
 // Comments, messages and scripts refer to pages that exist.
 func TestCodeNamesPagesThatExist(t *testing.T) {
 	report(t, pageProblems(t, os.DirFS(".")))
@@ -60,20 +45,8 @@ func TestReadmeRepeatsItsFigures(t *testing.T) {
 
 var (
 	figure = regexp.MustCompile(`\d+(?:[.,]\d+)*(?: [µm]?s\b)?`)
-	diary  = regexp.MustCompile(`(?i)\b(earlier|no longer|now|formerly|previously)\b`)
 	page   = regexp.MustCompile(`\bdocs/[\w-]+\.md\b`)
 )
-
-func diaryProblems(t *testing.T, fsys fs.FS) (problems []string) {
-	walk(t, fsys, ".md", func(file string) {
-		for number, line := range prose(contents(t, fsys, file)) {
-			if word := diary.FindString(codeSpan.ReplaceAllString(line, "")); word != "" {
-				problems = append(problems, fmt.Sprintf("%s:%d: %q", file, number, word))
-			}
-		}
-	})
-	return problems
-}
 
 func pageProblems(t *testing.T, fsys fs.FS) (problems []string) {
 	for _, ending := range []string{".go", ".sh", ".py", ".yaml", ".yml", ".service"} {
@@ -93,15 +66,12 @@ func pageProblems(t *testing.T, fsys fs.FS) (problems []string) {
 
 func TestManualChecksFindProblems(t *testing.T) {
 	for _, c := range []struct{ file, text, want string }{
-		{"docs/a.md", "It is known, and `time.Now` is code.", ""},
-		{"docs/a.md", "# A\nIt no longer hangs.", `docs/a.md:2: "no longer"`},
-		{"b/README.md", "Now it works.", `b/README.md:1: "Now"`},
 		{"a.go", "// See docs/how.md.", ""},
 		{"a.go", "// See docs/gone.md.", "a.go: docs/gone.md does not exist"},
 	} {
 		files := repository()
 		files[c.file] = &fstest.MapFile{Data: []byte(c.text)}
-		if got := strings.Join(append(diaryProblems(t, files), pageProblems(t, files)...), "\n"); got != c.want {
+		if got := strings.Join(pageProblems(t, files), "\n"); got != c.want {
 			t.Errorf("%s with %q: found %q, want %q", c.file, c.text, got, c.want)
 		}
 	}

@@ -136,9 +136,7 @@ func (o *options) setFromFile(s setting) error {
 			}
 		case *duration: // its error asks for the unit
 		default:
-			if err := o.reviewBareText(s); err != nil {
-				return err
-			}
+			o.reviewBareText(s)
 		}
 	}
 	if err := value.Set(s.value); err != nil {
@@ -148,18 +146,16 @@ func (o *options) setFromFile(s setting) error {
 	return nil
 }
 
-// reviewBareText checks a number or boolean for a flag that takes text.
-func (o *options) reviewBareText(s setting) error {
-	isName := s.name == "name" || s.name == "cluster"
+// reviewBareText warns of a number or boolean for a flag that takes text.
+func (o *options) reviewBareText(s setting) {
 	number, err := strconv.ParseFloat(s.value, 64)
 	remedy := "write it in double quotes"
 	switch {
-	case (s.value == "true" || s.value == "false") && !isName:
-		return fmt.Errorf("it takes a string, not the boolean %s; write the value in double quotes, or remove the field", s.value)
+	case s.value == "true" || s.value == "false":
+		remedy = fmt.Sprintf("the flag is no switch, so its value is the text %q; remove the field, or %s", s.value, remedy)
 	case err == nil && fmt.Sprint(number) != s.value:
-		// Members of an earlier version have the other name for the cluster.
-		remedy += fmt.Sprintf("; earlier versions of swim read %s as \"%v\"", s.value, number)
+		// Members of the first release have the other name for the cluster.
+		remedy += fmt.Sprintf(`; agents of de911cb read %s as "%v", so write %q: "%[2]v" to keep their value`, s.value, number, s.name)
 	}
 	o.warn(s.name, "a setting is no string: it is taken as it is written", remedy)
-	return nil
 }

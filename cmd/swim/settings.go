@@ -1,7 +1,6 @@
 package main
 
 import (
-	"errors"
 	"flag"
 	"fmt"
 	"os"
@@ -147,15 +146,13 @@ func (o *options) merge() error {
 	handlers := o.handlers // those of the file come first
 	o.handlers = nil
 	for _, s := range o.withoutReplaced(o.filed) {
-		var err error
 		switch {
 		case s.name == "config" && s.value != "" && !sameFile(s.value, o.file):
-			err = errors.New("a file cannot include another one; copy its settings here")
+			o.warn(s.name, "a file cannot include another one: the field is ignored", "copy the settings of the other file, and remove the field")
 		case !won[s.name] && !won[s.slot()]:
-			err = o.setFromFile(s)
-		}
-		if err != nil {
-			return configError(o.file, s.line, s.name, err)
+			if err := o.setFromFile(s); err != nil {
+				return configError(o.file, s.line, s.name, err)
+			}
 		}
 	}
 	o.handlers = append(o.handlers, handlers...)

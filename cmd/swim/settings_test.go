@@ -86,6 +86,10 @@ func TestSettingsAreTakenAsWritten(t *testing.T) {
 		{"-key-file=", `{"key-file": "k"}`, "", "nothing is encrypted"},
 		{"", `{"key-file": ""}`, "", "nothing is encrypted"},
 		{"-snapshot s", `{"snapshot": false}`, "Snapshot:s ", ""},
+		{"", `{"snapshot": false}`, "Snapshot:false ", "remove the field"},
+		{"", `{"seeds": ["a", true]}`, "Seeds:[a true]", "is no switch"},
+		{"", `{"config": "other", "name": "a"}`, "Name:a ", "cannot include"},
+		{"", `{"config": false}`, "", "cannot include"},
 		{"-name -a", "", "Name:-a ", ""},
 		{"", `{"config": "./f", "socket": "s", "json": false}`, "", ""},
 		{"", `{"timeout": "5s"}`, "", "-timeout a setting has no effect"},
@@ -108,8 +112,6 @@ func TestSettingsAreTakenAsWritten(t *testing.T) {
 func TestSettingsAreRefused(t *testing.T) {
 	t.Chdir(t.TempDir())
 	for _, c := range []struct{ line, file, want string }{
-		{"", `{"snapshot": false}`, "f:1: snapshot: it takes a string"},
-		{"", `{"seeds": ["a", true]}`, "it takes a string"},
 		{"", `{"key-file": null}`, "null"},
 		{"", `{"tags": {"a": null}}`, "not a string"},
 		{"", `{"name": 007}`, "begins with 0"},
@@ -120,7 +122,6 @@ func TestSettingsAreRefused(t *testing.T) {
 		{"", `{"min-members": true}`, "whole number"},
 		{"", `{"min-members": 9223372036854775808}`, "out of range"},
 		{"", `{"probe-interval": 5}`, "such as 500ms"},
-		{"", `{"config": "other"}`, "cannot include"},
 		{"-min-members -1", "", "-min-members: -1 is negative"},
 		{"-indirect-probes 0", "", "-1 for off"},
 		{"-pause-grace 0s", "", "-1 for off"},

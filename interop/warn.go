@@ -39,6 +39,8 @@ const (
 	keyRemedy  = "give all members the same keys, in memberlist's SecretKey or Keyring, or in interop.Config.Keys"
 	sizeRemedy = "increase the environment variable SWIM_STATE_BYTES for the module memberlist, " +
 		"or interop.Config.StateBytes"
+	anyLabelRemedy = "to accept any label with memberlist's SkipInboundLabelCheck, set the environment variable " +
+		"SWIM_ANY_LABEL=on; in interop.Config, set AnyLabel instead of LabelRemoved"
 )
 
 func mismatch(problem, remedy string) error { return &guest.Mismatch{Problem: problem, Remedy: remedy} }
@@ -60,6 +62,8 @@ type warnings struct {
 	mu     sync.Mutex
 	ends   time.Time
 	logged map[warning]bool
+
+	anyLabel sync.Once // logs anyLabelRemedy
 }
 
 type warning struct{ event, problem string }
@@ -84,6 +88,11 @@ func (t *Transport) warn(event, from string, err error) {
 	}
 	m, known := errors.AsType[*guest.Mismatch](err)
 	switch {
+	case m == errLabel && t.cfg.LabelRemoved:
+		// The usual remedy would not help: this node drops its own label too.
+		t.warnings.anyLabel.Do(func() {
+			t.host.Warn(event, "from", from, "error", "the message has a label, and this node expects none", "remedy", anyLabelRemedy)
+		})
 	case known && t.warnings.allow(warning{event, m.Problem}):
 		t.host.Warn(event, "from", from, "error", m.Problem, "remedy", m.Remedy)
 	case !known && t.warnings.allow(warning{event: event}):

@@ -147,7 +147,8 @@ func (m *Memberlist) start(s *sockets, long bool, env environment) (err error) {
 	c.Name = cmp.Or(c.Name, s.addr)
 	m.sockets = s
 	m.wire, err = interop.Listen(interop.Config{
-		Sockets: s, Label: c.Label, LabelRemoved: c.SkipInboundLabelCheck,
+		Sockets: s, Label: c.Label,
+		AnyLabel: c.SkipInboundLabelCheck && env.anyLabel, LabelRemoved: c.SkipInboundLabelCheck && !env.anyLabel,
 		ProtocolVersion:  c.ProtocolVersion,
 		DelegateVersions: [3]byte{c.DelegateProtocolMin, c.DelegateProtocolMax, c.DelegateProtocolVersion},
 		PacketBytes:      c.UDPBufferSize, LongAddress: long, PlainStreams: !c.EnableCompression,

@@ -18,6 +18,7 @@ import (
 const (
 	watchVariable = "SWIM_WATCH"
 	healVariable  = "SWIM_HEAL"
+	labelVariable = "SWIM_ANY_LABEL"
 	stateVariable = "SWIM_STATE_BYTES"
 )
 
@@ -25,20 +26,22 @@ const (
 type environment struct {
 	watch      string // auto, swim, all or off
 	heal       bool
-	stateBytes int // 0 for the default
+	anyLabel   bool // SkipInboundLabelCheck accepts labels, as in Grafana's fork
+	stateBytes int  // 0 for the default
 }
 
 func readEnvironment() (e environment, err error) {
 	watch, watchErr := oneOf(watchVariable, "auto", "swim", "all", "off")
 	heal, healErr := oneOf(healVariable, "on", "off")
-	e.watch, e.heal = watch, heal == "on"
+	anyLabel, labelErr := oneOf(labelVariable, "off", "on")
+	e.watch, e.heal, e.anyLabel = watch, heal == "on", anyLabel == "on"
 	if text := os.Getenv(stateVariable); text != "" {
 		if e.stateBytes, err = strconv.Atoi(text); err != nil || e.stateBytes < 1 || e.stateBytes > interop.MaxStateBytes {
 			err = fmt.Errorf("the environment variable %s is %q; use a number of bytes from 1 to %d",
 				stateVariable, text, interop.MaxStateBytes)
 		}
 	}
-	return e, errors.Join(watchErr, healErr, err)
+	return e, errors.Join(watchErr, healErr, labelErr, err)
 }
 
 // oneOf returns the value of a variable. The first of values is the default.

@@ -4,7 +4,7 @@
 // key file. It exchanges packets with all others and sends a broadcast. No
 // member may be reported as failed, and no broadcast may be lost.
 //
-//	go run ./upgrade                 from the commit in .ci/baseline
+//	go run ./upgrade                 from each release in .ci/baseline
 //	go run ./upgrade -from HEAD~1    from another commit
 package main
 
@@ -22,7 +22,7 @@ import (
 )
 
 func main() {
-	from := flag.String("from", "", "the commit of the previous version; default: the one in .ci/baseline")
+	from := flag.String("from", "", "the commit of the previous version; default: each release in .ci/baseline")
 	nodes := flag.Int("nodes", 5, "the number of processes")
 	flag.Parse()
 	if err := run(*from, max(*nodes, 2)); err != nil {
@@ -32,18 +32,28 @@ func main() {
 }
 
 func run(from string, nodes int) error {
+	if from != "" {
+		return upgrade(from, nodes)
+	}
+	releases, err := os.ReadFile("../.ci/baseline")
+	if err != nil {
+		return fmt.Errorf("%w; run this command in the folder benchmarks", err)
+	}
+	for release := range strings.FieldsSeq(string(releases)) {
+		if err := upgrade(release, nodes); err != nil {
+			return fmt.Errorf("from %.7s: %w", release, err)
+		}
+	}
+	return nil
+}
+
+// upgrade rolls a plain and a sealed cluster of one commit.
+func upgrade(from string, nodes int) error {
 	dir, err := os.MkdirTemp("", "upgrade")
 	if err != nil {
 		return err
 	}
 	defer os.RemoveAll(dir)
-	if from == "" {
-		baseline, err := os.ReadFile("../.ci/baseline")
-		if err != nil {
-			return fmt.Errorf("%w; run this command in the folder benchmarks", err)
-		}
-		from = strings.TrimSpace(string(baseline))
-	}
 	before, after := filepath.Join(dir, "before"), filepath.Join(dir, "after")
 	if _, err := harness.Run(".", "go", "build", "-o", after, "./upgrade/node"); err != nil {
 		return err

@@ -3,6 +3,7 @@ package main
 import (
 	"flag"
 	"fmt"
+	"log/slog"
 	"os"
 	"path/filepath"
 	"reflect"
@@ -10,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/swim-go/swim"
 	"github.com/swim-go/swim/security"
 )
 
@@ -27,6 +29,24 @@ func TestStoredConfig(t *testing.T) {
 	}
 	err := o.load(nil)
 	if o.sources = (sources{}); err != nil || !reflect.DeepEqual(o, want) || *socket != "agent.sock" || !*asJSON || *timeout != 5*time.Second {
+		t.Errorf("%+v, %v", o, err)
+	}
+}
+
+// An agent of commit 44ff5e1 runs with this file. Do not change it.
+func TestStoredConfigOfTheSecondRelease(t *testing.T) {
+	o, _, err := configure(t, "-config testdata/agent-44ff5e1.json", "")
+	want := &options{
+		file: o.file, preset: "fast", name: "ada", cluster: "2.10", bind: "127.0.0.1:0",
+		seeds: list{"127.0.0.3", "127.0.0.4"}, tags: pairs{"role": "db", "zone": "a"},
+		transport: "tls", tlsCert: "ada.crt", tlsKey: "ada.key", tlsCA: "ca.crt", log: "text", logLevel: slog.LevelWarn,
+		handlers: list{"failed,left=cat", "query:echo=cat"}, handlerTimeout: time.Minute,
+		tuned: swim.Config{
+			Timing: swim.Timing{ProbeInterval: 2 * time.Second, PauseGrace: -1, SuspicionMult: 3, DisableCrashDetection: true},
+			Limits: swim.Limits{Members: 1000, MemberRate: -1},
+		},
+	}
+	if o.sources, o.scripts = (sources{}), nil; err != nil || !reflect.DeepEqual(o, want) {
 		t.Errorf("%+v, %v", o, err)
 	}
 }

@@ -21,7 +21,17 @@ import (
 	"github.com/swim-go/swim/transport"
 )
 
-const storedEpoch = 1798196324883139577
+// release has the files of one released version, and what they hold.
+type release struct {
+	commit, keyFile, snapshot string
+	keys                      []string
+	epoch                     uint64
+}
+
+var releases = []release{
+	{"de911cb", "keyring.txt", "snapshot.txt", []string{"cad8a82f", "f050c8cd", "217a26c7"}, 1798196324883139577},
+	{"44ff5e1", "keyring-44ff5e1.txt", "snapshot-44ff5e1.txt", []string{"024efc6e", "98eaeb6e", "1869299c"}, 1798366462679732430},
+}
 
 func check(t *testing.T, err error) {
 	t.Helper()
@@ -39,22 +49,29 @@ func private(t *testing.T, name string) string {
 	return path
 }
 
-func keyring(t *testing.T) *security.Keyring {
-	keys, err := security.LoadKeyring(private(t, "keyring.txt"))
+func (r release) keyring(t *testing.T) *security.Keyring {
+	keys, err := security.LoadKeyring(private(t, r.keyFile))
 	check(t, err)
 	return keys
 }
 
 func TestStoredKeyring(t *testing.T) {
-	want := []string{"cad8a82f", "f050c8cd", "217a26c7"}
-	if got := keyring(t).Keys(); !slices.Equal(got, want) {
-		t.Errorf("keys %v, want %v", got, want)
+	for _, r := range releases {
+		if got := r.keyring(t).Keys(); !slices.Equal(got, r.keys) {
+			t.Errorf("%s: keys %v, want %v", r.commit, got, r.keys)
+		}
+	}
+}
+
+func TestStoredSnapshot(t *testing.T) {
+	for _, r := range releases {
+		t.Run(r.commit, r.testSnapshot)
 	}
 }
 
 // Each member is in turn the only one that runs, and seals with another of the
 // keys. The clock of a bubble is in 2000, so the epoch has to come from the file.
-func TestStoredSnapshot(t *testing.T) {
+func (r release) testSnapshot(t *testing.T) {
 	for i, m := range []swim.Member{
 		{Name: "bob", Addr: "127.74.0.2:7946"},
 		{Name: "zürich<1>", Addr: "127.74.0.3:7946"},
@@ -63,7 +80,7 @@ func TestStoredSnapshot(t *testing.T) {
 		repeatable.Test(t, func(t *testing.T) {
 			network := transport.NewMemoryNetwork(1)
 			start := func(name, addr, snapshot string, primary int) *swim.Node {
-				keys := keyring(t)
+				keys := r.keyring(t)
 				check(t, keys.Use(keys.Keys()[primary]))
 				endpoint, err := network.Listen(addr)
 				check(t, err)
@@ -76,12 +93,12 @@ func TestStoredSnapshot(t *testing.T) {
 				return n
 			}
 			start(m.Name, m.Addr, "", i)
-			ada := start("ada", "127.74.0.1:7946", private(t, "snapshot.txt"), 0)
+			ada := start("ada", "127.74.0.1:7946", private(t, r.snapshot), 0)
 			time.Sleep(time.Minute)
 			if got, ok := ada.Member(m.Name); !ok || got.State != swim.Alive {
 				t.Errorf("%s was not found again", m.Name)
 			}
-			if got := ada.Local().Epoch; got <= storedEpoch {
+			if got := ada.Local().Epoch; got <= r.epoch {
 				t.Errorf("epoch %d is not above the stored one", got)
 			}
 		})
@@ -97,6 +114,24 @@ func TestEarlierToken(t *testing.T) {
 	if admit(swim.Member{Name: "eve", Addr: "127.74.0.2:7946"}, string(token)) == nil {
 		t.Error("the token admits another name")
 	}
+}
+
+// This token has the same key. It is valid in 127.74.0.0/24 until 2100.
+func TestStoredTokenKeepsItsLimits(t *testing.T) {
+	token, err := os.ReadFile(private(t, "token-44ff5e1.txt"))
+	check(t, err)
+	repeatable.Test(t, func(t *testing.T) {
+		admit := security.RequireToken("stored", ed25519.NewKeyFromSeed(make([]byte, 32)).Public().(ed25519.PublicKey))
+		bob := swim.Member{Name: "bob", Addr: "127.74.0.2:7946"}
+		time.Sleep(time.Until(time.Date(2099, 12, 31, 0, 0, 0, 0, time.UTC)))
+		check(t, admit(bob, string(token)))
+		if admit(swim.Member{Name: "bob", Addr: "127.74.1.2:7946"}, string(token)) == nil {
+			t.Error("the token admits another network")
+		}
+		if time.Sleep(48 * time.Hour); admit(bob, string(token)) == nil {
+			t.Error("the token does not expire")
+		}
+	})
 }
 
 func TestEarlierPassphrase(t *testing.T) {

@@ -3,6 +3,7 @@ package main
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -12,75 +13,137 @@ import (
 )
 
 // compareAPI fails if the working tree breaks a program or a script that was
-// written against the baseline.
+// written against one of the releases in .ci/baseline.
 func compareAPI(root, temp string) error {
 	data, err := os.ReadFile(filepath.Join(root, ".ci", "baseline"))
 	if err != nil {
 		return err
 	}
-	baseline := strings.TrimSpace(string(data))
-	old, archive := filepath.Join(temp, "old"), filepath.Join(temp, "old.tar")
-	if err := (shell{dir: root}).script([][]string{
-		{"git", "archive", "--prefix=old/", "-o", archive, baseline},
-		{"tar", "-xf", archive, "-C", temp},
-	}); err != nil {
-		return err
+	releases := strings.Fields(string(data))
+	if len(releases) == 0 {
+		return errors.New(".ci/baseline is empty; write the commit of each release on a line")
 	}
-	if err := errors.Join(compareModules(old, root, temp), compareCommands(old, root, temp)); err != nil {
-		return fmt.Errorf("comparison with %.7s failed; see Compatibility in CONTRIBUTING.md\n%w", baseline, err)
-	}
-	fmt.Printf("no breaking changes since %.7s\n", baseline)
-	return nil
-}
-
-func compareModules(old, root, temp string) error {
 	apidiff, err := shell{}.run("go", "tool", "-n", "apidiff")
 	if err != nil {
 		return err
 	}
-	// The list is the baseline's, so that a removed module is noticed.
-	modules, err := importableModules(old)
-	if err != nil {
+	c := comparison{root: root, temp: temp, apidiff: apidiff}
+	if c.present, err = c.surfaceOf(root); err != nil {
 		return err
 	}
-	var breaks []error
-	for _, m := range modules {
-		before, after := filepath.Join(temp, "before.api"), filepath.Join(temp, "after.api")
-		for tree, file := range map[string]string{old: before, root: after} {
-			if _, err := (shell{filepath.Join(tree, m.dir), []string{portable}}).run(apidiff, "-m", "-w", file, m.path); err != nil {
-				return err
-			}
+	var failures []error
+	for _, release := range releases {
+		breaks, err := c.breaksSince(release)
+		switch {
+		case err != nil:
+			return fmt.Errorf("comparison with %.7s: %w", release, err)
+		case len(breaks) > 0:
+			failures = append(failures, fmt.Errorf("breaking changes since %.7s; see Compatibility in CONTRIBUTING.md\n%s",
+				release, strings.Join(breaks, "\n")))
+		default:
+			fmt.Printf("no breaking changes since %.7s\n", release)
 		}
-		// Apidiff exits with 0 even if it finds changes.
-		changes, err := shell{}.run(apidiff, "-m", "-incompatible", before, after)
-		if err != nil {
-			return err
-		}
-		if changes != "" {
-			breaks = append(breaks, fmt.Errorf("%s:\n%s", m.path, changes))
-		}
-		fmt.Println("compared", m.path)
 	}
-	return errors.Join(breaks...)
+	return errors.Join(failures...)
 }
 
-func compareCommands(old, root, temp string) error {
-	before, err := commandLines(old, filepath.Join(temp, "before"))
+// comparison compares the working tree in root with releases.
+type comparison struct {
+	root, temp string
+	apidiff    string // the path of that program
+	present    surface
+}
+
+// surface is what the users of a version can rely on.
+type surface struct {
+	modules  map[string]string // the export data of apidiff, by module path
+	commands []string
+	served   []string
+	objects  []object
+}
+
+func (c comparison) surfaceOf(tree string) (s surface, err error) {
+	dir, err := os.MkdirTemp(c.temp, "surface")
 	if err != nil {
-		return err
+		return s, err
 	}
-	after, err := commandLines(root, filepath.Join(temp, "after"))
+	modules, err := importableModules(tree)
 	if err != nil {
-		return err
+		return s, err
 	}
-	var breaks []error
-	for _, line := range before {
-		if !slices.Contains(after, line) {
-			breaks = append(breaks, fmt.Errorf("- swim %s: removed", line))
+	s.modules = make(map[string]string)
+	for i, m := range modules {
+		s.modules[m.path] = filepath.Join(dir, fmt.Sprint(i, ".api"))
+		if _, err := (shell{filepath.Join(tree, m.dir), []string{portable}}).run(c.apidiff, "-m", "-w", s.modules[m.path], m.path); err != nil {
+			return s, err
 		}
 	}
-	fmt.Printf("compared %d commands and flags\n", len(before))
-	return errors.Join(breaks...)
+	program := filepath.Join(dir, "swim")
+	if s.commands, err = commandLines(tree, program); err != nil {
+		return s, err
+	}
+	if s.objects, err = jsonObjects(tree); err != nil {
+		return s, err
+	}
+	var optional []string
+	if tree != c.root { // the working tree shows all that it has
+		for _, o := range s.objects {
+			optional = append(optional, o.optional...)
+		}
+	}
+	routes, err := routesIn(tree)
+	if err != nil {
+		return s, err
+	}
+	s.served, err = served(program, routes, optional)
+	return s, err
+}
+
+func (c comparison) breaksSince(release string) (breaks []string, err error) {
+	repo, archive := shell{dir: c.root}, filepath.Join(c.temp, "old.tar")
+	if err := repo.script([][]string{
+		{"git", "archive", "--prefix=" + release + "/", "-o", archive, release},
+		{"tar", "-xf", archive, "-C", c.temp},
+	}); err != nil {
+		return nil, err
+	}
+	old, err := c.surfaceOf(filepath.Join(c.temp, release))
+	if err != nil {
+		return nil, err
+	}
+	lost := slices.Concat(missing(old.commands, c.present.commands), missing(old.served, c.present.served),
+		lostFields(old.objects, c.present.objects))
+	for _, path := range slices.Sorted(maps.Keys(old.modules)) {
+		if c.present.modules[path] == "" {
+			lost = append(lost, "module "+path)
+			continue
+		}
+		// Apidiff exits with 0 even if it finds changes.
+		changes, err := shell{}.run(c.apidiff, "-m", "-incompatible", old.modules[path], c.present.modules[path])
+		if err != nil {
+			return nil, err
+		}
+		for change := range strings.Lines(changes) {
+			breaks = append(breaks, strings.TrimSpace(change)+" (module "+path+")")
+		}
+	}
+	for _, line := range lost {
+		breaks = append(breaks, "- "+line+": removed")
+	}
+	// Tests open the stored files, which proves nothing if those were edited.
+	edited, err := repo.run("git", "diff", "--name-only", "--find-renames=100%", "--diff-filter=DM", release, "--",
+		"*testdata/stored/*", "*testdata/agent-*.json")
+	for name := range strings.Lines(edited) {
+		breaks = append(breaks, "- stored file "+strings.TrimSpace(name)+": changed")
+	}
+	fmt.Printf("%.7s: compared %d modules, %d commands and flags, %d JSON objects, and %d routes, responses and metrics\n",
+		release, len(old.modules), len(old.commands), len(old.objects), len(old.served))
+	return breaks, err
+}
+
+// missing returns the lines of before that after lacks.
+func missing(before, after []string) []string {
+	return slices.DeleteFunc(slices.Clone(before), func(line string) bool { return slices.Contains(after, line) })
 }
 
 var (
@@ -89,7 +152,7 @@ var (
 )
 
 // commandLines builds cmd/swim of a tree and returns the forms that its help
-// lists, such as "keys", "keys rotate" and "keys -timeout VALUE".
+// lists, such as "swim keys rotate" and "swim keys -timeout VALUE".
 func commandLines(tree, program string) (lines []string, err error) {
 	if _, err := (shell{tree, []string{portable}}).run("go", "build", "-o", program, "./cmd/swim"); err != nil {
 		return nil, err
@@ -99,14 +162,14 @@ func commandLines(tree, program string) (lines []string, err error) {
 		return nil, err
 	}
 	for _, c := range commandHelp.FindAllStringSubmatch(help, -1) {
-		name := c[1]
+		name := "swim " + c[1]
 		lines = append(lines, name)
 		for sub := range strings.FieldsFuncSeq(c[2], func(r rune) bool { return r == '|' }) {
 			lines = append(lines, name+" "+sub)
 		}
-		flags, err := exec.Command(program, name, "-h").CombinedOutput()
+		flags, err := exec.Command(program, c[1], "-h").CombinedOutput()
 		if err != nil {
-			return nil, fmt.Errorf("swim %s -h: %w\n%s", name, err, flags)
+			return nil, fmt.Errorf("%s -h: %w\n%s", name, err, flags)
 		}
 		for _, f := range flagHelp.FindAllStringSubmatch(string(flags), -1) {
 			line := name + " " + f[1]

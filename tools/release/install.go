@@ -11,7 +11,7 @@ import (
 )
 
 // portable lets builds in temporary folders share the build cache.
-const portable = "GOFLAGS=-trimpath -buildvcs=false -modcacherw"
+var portable = "GOFLAGS=" + os.Getenv("GOFLAGS") + " -trimpath -buildvcs=false -modcacherw"
 
 const remedy = "if the requirement is at fault, commit the root module and run: go -C tools run ./release require"
 

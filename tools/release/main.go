@@ -7,7 +7,9 @@
 //
 // Require makes the nested modules require the root module at COMMIT, by
 // default HEAD. Install builds each importable module as a user gets it. Api
-// compares those modules and the command swim with the commit in .ci/baseline.
+// compares the working tree with each release in .ci/baseline: those modules,
+// the commands and flags of swim, the agent's routes, JSON fields and metrics,
+// and the stored files that tests open.
 //
 // A module is importable if its top folder holds a package other than main. Its
 // replace line to the root has no effect for users, who get the version of its

@@ -15,14 +15,38 @@ var miniature = map[string]string{
 	"nested/go.mod":     "module " + rootModule + "/nested\ngo 1.26.0\nrequire " + rootModule + " v0.1.0\nreplace " + rootModule + " => ../\n",
 	"nested/nested.go":  "package nested\nimport swim \"" + rootModule + "\"\nfunc New() { swim.Start() }\n",
 	"cmd/swim/main.go": `package main
-import "os"
+import ("fmt"; "net"; "net/http"; "os")
+type counters struct{ Sent int }
+type info struct {
+	Name string "json:\"name\""
+	Epoch int "json:\"epoch,string\""
+	Rare []counters "json:\"rare,omitempty\""
+}
+type ping struct{ To string "json:\"name\"" }
+func respond(kind, body string) http.HandlerFunc {
+	return func(w http.ResponseWriter, _ *http.Request) { w.Header().Set("Content-Type", kind); fmt.Fprint(w, body) }
+}
 func main() {
-	if os.Args[1] == "help" {
+	switch os.Args[1] {
+	case "help":
 		os.Stdout.WriteString("usage:\n  keys status|rotate  manage\n  leave  end\n")
-	} else {
+	case "agent":
+		public, private := http.NewServeMux(), http.NewServeMux()
+		private.Handle("/", public)
+		private.Handle("POST /v1/ping", respond("application/json", "{}"))
+		public.Handle("GET /livez", respond("text/plain", "ok"))
+		public.Handle("GET /v1/members", respond("application/json", "[{\"addr\":1}]"))
+		public.Handle("GET /metrics", respond("text/plain", "# TYPE up gauge\nup 1\n# TYPE drops counter\ndrops{why=\"late\"} 1\n"))
+		page, _ := net.Listen("tcp", "127.0.0.1:0")
+		socket, _ := net.Listen("unix", os.Args[7])
+		fmt.Fprintf(os.Stderr, "{\"msg\":\"serving the status page\",\"addr\":%q}\n", page.Addr())
+		go http.Serve(page, public)
+		http.Serve(socket, private)
+	default:
 		os.Stderr.WriteString("  -json\n  -socket path\n")
 	}
 }`,
+	"testdata/stored/keys.txt": "key\n",
 }
 
 type repository struct {
@@ -110,12 +134,22 @@ func TestAPIMayOnlyGrow(t *testing.T) {
 	r := newRepository(t)
 	r.ok(err)
 	r.edit("swim.go", "func Stop", "func Added() {}\nfunc Stop")
-	r.edit("cmd/swim/main.go", "-json", `-added\n  -json`)
+	r.edit("cmd/swim/main.go", "-json", `-added\n  -json`, "type info", "type renamed", "Sent int", "Sent, Lost uint64", "{why", `{more=\"x\",why`)
 	r.ok(compareAPI(r.root, t.TempDir()))
 
-	r.edit("swim.go", "Stop", "stop")
+	r.commit()
+	r.ok(writeFiles(r.root, map[string]string{".ci/baseline": r.git("rev-parse", "HEAD~", "HEAD")}))
+	r.edit("swim.go", "Stop", "stop", "Added", "added")
 	r.edit("nested/nested.go", "New()", "New(int)")
-	r.edit("cmd/swim/main.go", "leave", "quit", "|rotate", "", "-socket", "-sock", "-json", "-json style")
-	r.fails(compareAPI(r.root, t.TempDir()), "Stop: removed", "New: changed",
-		"leave: removed", "keys rotate: removed", "keys -socket VALUE: removed", "keys -json: removed")
+	r.edit("testdata/stored/keys.txt", "key", "other")
+	r.edit("cmd/swim/main.go", "leave", "quit", "|rotate", "", "-socket", "-sock", "-json", "-json style", "-added", "-other",
+		"Sent, ", "", "epoch,string", "epoch", `To string "json:\"name`, `To string "json:\"to`,
+		"POST /v1/ping", "PUT /v1/ping", `public.Handle("GET /livez`, `private.Handle("GET /livez`, `[{\"addr\":1}]`, `{\"addr\":1}`,
+		"TYPE up", "TYPE alive", "late", "slow")
+	r.fails(compareAPI(r.root, t.TempDir()), "Stop: removed", "New: changed", "keys.txt: changed",
+		"leave: removed", "keys rotate: removed", "keys -socket VALUE: removed", "keys -json: removed",
+		"Added: removed", "keys -added: removed", // only the second release has these
+		"main.info: .rare[].Sent integer", "main.renamed: .epoch string", "main.ping: .name string",
+		"POST /v1/ping at -socket", "GET /livez at -http", "response to GET /v1/members: [].addr",
+		"metric up gauge", `metric drops{why="late"}`)
 }

@@ -115,7 +115,7 @@ func TestGomsgpackVersionsAndTypes(t *testing.T) {
 }
 
 func TestGomsgpackLimits(t *testing.T) {
-	effort.Long(t)
+	effort.Slow(t)
 	for _, c := range []struct {
 		before, element string
 		most            int

@@ -207,7 +207,7 @@ func TestHostileSmallestBroadcasts(t *testing.T) {
 func TestHostileBytes(t *testing.T) {
 	effort.Long(t)
 	vs := vectors(t)
-	for _, name := range names(vs) {
+	for _, name := range effort.Sample(names(vs)) {
 		data := vs[name]
 		attempts, checked := 0, false
 		n := allocated(func() {

@@ -246,7 +246,7 @@ func misfilled(us []wire.Update, prefix int, room wire.Room) string {
 func TestModel(t *testing.T) {
 	effort.Long(t)
 	for i, s := range shapes {
-		for seed := range uint64(6) {
+		for _, seed := range effort.Seeds(6, 6) {
 			if diff := differs(&Piggyback{Max: s.max}, s, seed); diff != "" {
 				t.Fatalf("shape %d, seed %d, %s", i, seed, diff)
 			}

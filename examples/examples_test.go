@@ -7,7 +7,6 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
-	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -38,9 +37,8 @@ var replacements = map[string][][2]string{
 	},
 }
 
-// slow lists the examples that only run with all repetitions. They have tests of
-// their own that are faster.
-var slow = map[string]bool{"replicas": true}
+// sample is the example that go test runs at any level of effort.
+const sample = "quickstart"
 
 // notOnWindows lists the examples that need features which Windows lacks.
 var notOnWindows = map[string]string{
@@ -90,75 +88,24 @@ func untilDeadline(t *testing.T) context.Context {
 	return ctx
 }
 
-// build builds all examples and returns their paths by name: each by itself, as
-// go run does, with all repetitions, and together otherwise.
+// build builds the examples and returns their paths by name.
 func build(t *testing.T) map[string]string {
 	t.Helper()
 	dir := t.TempDir()
 	programs := make(map[string]string)
 	for _, name := range names(t) {
-		if slow[name] && !effort.All() {
-			continue
-		}
 		programs[name] = filepath.Join(dir, name)
 		if runtime.GOOS == "windows" {
 			programs[name] += ".exe"
 		}
 	}
-	if effort.All() {
-		goBuild(t, dir, sources(t), "./...")
-	} else {
-		buildTogether(t, dir, programs)
-	}
-	return programs
-}
-
-var mainClause = regexp.MustCompile(`(?m)^package main\n`)
-
-// buildTogether builds one program that has the main function of each example and
-// calls the one that it is named after. Linking one program for each example would
-// take most of the time.
-func buildTogether(t *testing.T, dir string, programs map[string]string) {
-	t.Helper()
-	code := make(map[string]string)
-	for path, text := range sources(t) {
-		// Only a package with another name than main can be imported.
-		name := filepath.Dir(path)
-		text = mainClause.ReplaceAllString(text, "package "+name+"\n")
-		if filepath.Base(path) == "main.go" {
-			text += "\nfunc Main() { main() }\n"
-		}
-		code[filepath.Join("together", path)] = text
-	}
-	imports, mains := "", ""
+	programs = effort.SampleByName(sample, programs)
+	var packages []string
 	for name := range programs {
-		imports += fmt.Sprintf("\t%q\n", "github.com/swim-go/swim/examples/together/"+name)
-		mains += fmt.Sprintf("\t%q: %s.Main,\n", name, name)
+		packages = append(packages, "./"+name)
 	}
-	code[filepath.Join("together", "main.go")] = `package main
-
-import (
-	"os"
-	"path/filepath"
-	"strings"
-
-` + imports + `)
-
-var mains = map[string]func(){
-` + mains + `}
-
-func main() { mains[strings.TrimSuffix(filepath.Base(os.Args[0]), ".exe")]() }
-`
-	goBuild(t, dir, code, "./together")
-	together := filepath.Join(dir, "together")
-	if runtime.GOOS == "windows" {
-		together += ".exe"
-	}
-	for _, program := range programs {
-		if err := os.Link(together, program); err != nil {
-			t.Fatal(err)
-		}
-	}
+	goBuild(t, dir, sources(t), packages)
+	return programs
 }
 
 // sources returns the code of all examples by path, with the replacements.
@@ -187,7 +134,7 @@ func sources(t *testing.T) map[string]string {
 }
 
 // goBuild builds packages into dir, with code in place of the files at its paths.
-func goBuild(t *testing.T, dir string, code map[string]string, packages string) {
+func goBuild(t *testing.T, dir string, code map[string]string, packages []string) {
 	t.Helper()
 	replace := make(map[string]string)
 	for path, text := range code {
@@ -209,7 +156,7 @@ func goBuild(t *testing.T, dir string, code map[string]string, packages string) 
 		t.Fatal(err)
 	}
 	args := append([]string{"build", "-o", dir + string(filepath.Separator), "-overlay", overlay}, buildFlags...)
-	if out, err := exec.CommandContext(t.Context(), "go", append(args, packages)...).CombinedOutput(); err != nil {
+	if out, err := exec.CommandContext(t.Context(), "go", append(args, packages...)...).CombinedOutput(); err != nil {
 		t.Fatalf("go %v: %v\n%s", args, err, out)
 	}
 }

@@ -143,7 +143,7 @@ func newOrdeal(t *testing.T, seed uint64) *ordeal {
 }
 
 func TestRandomHistories(t *testing.T) {
-	for seed := range uint64(effort.Rounds(16, 300)) {
+	for _, seed := range effort.Seeds(16, 300) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			repeatable.Test(t, func(t *testing.T) {
 				o := newOrdeal(t, seed)

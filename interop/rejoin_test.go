@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim"
+	"github.com/swim-go/swim/internal/effort"
 	"github.com/swim-go/swim/internal/repeatable"
 	"github.com/swim-go/swim/transport"
 	"github.com/swim-go/swim/wire"
@@ -83,7 +84,7 @@ func (c *troop) separate(first int) {
 }
 
 func TestOneNodeHealsForAll(t *testing.T) {
-	for _, first := range []int{2, 8, 14} {
+	for _, first := range effort.Sample([]int{2, 8, 14}) {
 		repeatable.Test(t, func(t *testing.T) {
 			c := newTroop(t, 16, func(i int, m *transport.Memory, c *Config, s *swim.Config) {
 				if passive(i, m, c, s); i%3 == 2 { // their tombstones outlast the cut
@@ -127,6 +128,7 @@ func TestAMemberThatReturnsByItselfIsToldOfTheOthers(t *testing.T) {
 
 // Without gossip, only the node that joins can tell the others.
 func TestBothSidesAreIntroduced(t *testing.T) {
+	effort.Slow(t)
 	repeatable.Test(t, func(t *testing.T) {
 		c := newTroop(t, 24, func(i int, m *transport.Memory, c *Config, s *swim.Config) {
 			passive(i, m, c, s)

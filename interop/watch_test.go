@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim"
+	"github.com/swim-go/swim/internal/effort"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/internal/repeatable"
 	"github.com/swim-go/swim/transport"
@@ -211,7 +212,7 @@ func TestCrashIsKnownAtOnce(t *testing.T) {
 }
 
 func TestWhoIsWatched(t *testing.T) {
-	for name, c := range map[string]struct {
+	for name, c := range effort.SampleByName("memberlist", map[string]struct {
 		setup   func(int, *transport.Memory, *Config, *swim.Config)
 		watched bool
 	}{
@@ -229,7 +230,7 @@ func TestWhoIsWatched(t *testing.T) {
 		"other sockets with DirectPackets": {func(_ int, m *transport.Memory, c *Config, _ *swim.Config) {
 			c.Sockets, c.DirectPackets = struct{ Sockets }{m}, true
 		}, true},
-	} {
+	}) {
 		t.Run(name, func(t *testing.T) {
 			repeatable.Test(t, func(t *testing.T) {
 				troop := newTroop(t, 12, c.setup)

@@ -118,10 +118,10 @@ func TestKeyFromPassphrase(t *testing.T) {
 	if err != nil || key.ID() != want {
 		t.Errorf("id %v, %v; want %s", key.ID(), err, want)
 	}
-	for name, other := range map[string][2]string{
+	for name, other := range effort.SampleByName("another passphrase", map[string][2]string{
 		"another passphrase": {"correct horse battery stapel", "prod"},
 		"another cluster":    {"correct horse battery staple", "test"},
-	} {
+	}) {
 		if k, err := KeyFromPassphrase(other[0], other[1]); err != nil || k == key {
 			t.Errorf("%s: the same key, %v", name, err)
 		}

@@ -205,7 +205,7 @@ func outsideBubbles(t *testing.T) map[string]func(int, *swim.Config) {
 }
 
 func TestCompareRehearses(t *testing.T) {
-	effort.Long(t)
+	effort.Slow(t)
 	t.Parallel() // it mostly waits
 	for name, configure := range outsideBubbles(t) {
 		v := &contender{configure: configure}

@@ -35,6 +35,8 @@ func catches[L any](t *testing.T, sentences []sentence[L], inBubble bool, all []
 	caught := make(map[string]bool)
 	for _, b := range all {
 		caught[b.sentence] = true
+	}
+	for _, b := range effort.Sample(all) {
 		t.Run(b.fault, func(t *testing.T) {
 			for _, s := range sentences {
 				want := s.name == b.sentence || slices.Contains(b.also, s.name)

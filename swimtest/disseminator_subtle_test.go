@@ -146,7 +146,7 @@ func TestListQueuePasses(t *testing.T) {
 
 // The number of dropped updates that an array holds depends on when it grew last.
 func TestReslicedQueueIsBounded(t *testing.T) {
-	effort.Long(t)
+	effort.Slow(t)
 	for _, limit := range []int{300, 330, 1000} {
 		disseminatorIsBounded(t, func() swim.Disseminator { return &listQueue{sliced: limit} })
 	}

@@ -123,7 +123,7 @@ func TestMeasureMoves(t *testing.T) {
 	const n = 8
 	type report = swimtest.Report
 	key, base := security.GenerateKey(), measured(t, n, func(*swim.Config) {})
-	for name, c := range map[string]struct {
+	for name, c := range effort.SampleByName("fatter codec", map[string]struct {
 		configure func(*swim.Config)
 		moved     func(report) bool
 	}{
@@ -163,7 +163,7 @@ func TestMeasureMoves(t *testing.T) {
 			},
 			func(r report) bool { return r.FalseFailures > 0 && r.FalseFailures <= n },
 		},
-	} {
+	}) {
 		t.Run(name, func(t *testing.T) {
 			if name == "short timeouts" { // fifty times as many probes
 				effort.Exhaustive(t)
@@ -337,6 +337,7 @@ func TestSocketsInABubble(t *testing.T) {
 
 // The documentation of Compare shows this for a variant that wraps its endpoint.
 func TestMeasureWrappedEndpoints(t *testing.T) {
+	effort.Slow(t)
 	variant := func(_ int, cfg *swim.Config) {
 		cfg.Transport = struct{ swim.StreamTransport }{cfg.Transport.(*transport.Memory)}
 	}

@@ -138,7 +138,7 @@ func (s *countingSealer) Open(dst, sealed, header []byte) ([]byte, error) {
 }
 
 func TestCountingSealerPasses(t *testing.T) {
-	effort.Long(t)
+	effort.Slow(t)
 	TestSealer(t, func(*testing.T) swim.Sealer { return sealerWith("")() })
 }
 

@@ -127,7 +127,7 @@ func (f *framed) Close() error {
 }
 
 func TestFloodFindsTruncatedPackets(t *testing.T) {
-	effort.Long(t)
+	effort.Slow(t)
 	t.Parallel() // it mostly waits
 	for name, hangUp := range map[string]bool{"goes on": false, "hangs up": true} {
 		t.Run(name, func(t *testing.T) {

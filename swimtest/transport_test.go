@@ -19,7 +19,7 @@ import (
 )
 
 func TestGoodTransport(t *testing.T) {
-	effort.Long(t)
+	effort.Slow(t)
 	t.Parallel() // it mostly waits
 	n := transport.NewMemoryNetwork(1)
 	TestTransport(t, func(t *testing.T) swim.Transport { return named{listenMemory(t, n)} })
@@ -27,7 +27,7 @@ func TestGoodTransport(t *testing.T) {
 
 // A transport without streams.
 func TestGoodTransportWithoutStreams(t *testing.T) {
-	effort.Long(t)
+	effort.Slow(t)
 	t.Parallel() // it mostly waits
 	n := transport.NewMemoryNetwork(1)
 	TestTransport(t, func(t *testing.T) swim.Transport { return struct{ swim.Transport }{listenMemory(t, n)} })

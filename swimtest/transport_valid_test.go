@@ -39,7 +39,7 @@ type uncomparableConn struct {
 
 // Unusual transports with which a cluster works pass, and get advice in the log.
 func TestUnusualTransportsPass(t *testing.T) {
-	effort.Long(t)
+	effort.Slow(t)
 	all := slices.Concat(streamSentences, idleSentences, transportClusterSentences)
 	for name, c := range map[string]struct {
 		sentences []sentence[network]

@@ -9,7 +9,6 @@ import (
 	"math/big"
 	"net"
 	"strconv"
-	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -45,8 +44,8 @@ func TestContract(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			if strings.HasSuffix(name, "IPv6") {
-				effort.Exhaustive(t)
+			if name != "UDP over IPv4" {
+				effort.Slow(t)
 			}
 			swimtest.TestTransport(t, func(t *testing.T) swim.Transport {
 				tr, err := listen(t)

@@ -59,19 +59,16 @@ func overOwnSockets(t *testing.T, secure func() transport.TLSConfig, dials *atom
 }
 
 func TestContractOverOwnSockets(t *testing.T) {
-	effort.Long(t)
+	effort.Slow(t)
 	for name, secure := range map[string]func() transport.TLSConfig{"TCP": nil, "TLS": cluster(t)} {
 		t.Run(name, func(t *testing.T) {
-			if secure == nil {
-				effort.Exhaustive(t)
-			}
 			swimtest.TestTransport(t, func(t *testing.T) swim.Transport { return overOwnSockets(t, secure, new(atomic.Int64)) })
 		})
 	}
 }
 
 func TestTCPOverOwnSockets(t *testing.T) {
-	effort.Long(t)
+	effort.Slow(t)
 	t.Parallel() // it waits most of the time
 	var dials atomic.Int64
 	c := swimtest.NewCluster(t, 3, func(_ int, cfg *swim.Config) { cfg.Transport = overOwnSockets(t, nil, &dials) })

@@ -62,7 +62,7 @@ func TestStreamDelaysInRealTime(t *testing.T) {
 	n.SetFaults(Faults{MaxDelay: 50 * time.Microsecond})
 	a, b := listenMemory(t, n, "a"), listenMemory(t, n, "b")
 	p := []byte("x")
-	for range 5 {
+	for range effort.Rounds(1, 5) {
 		out, in := openStream(t, a, b)
 		out.SetDeadline(time.Now().Add(10 * time.Second))
 		in.SetDeadline(time.Now().Add(10 * time.Second))

@@ -134,7 +134,7 @@ func TestMemoryQueueIsBounded(t *testing.T) {
 }
 
 func TestMemoryFlightIsBounded(t *testing.T) {
-	effort.Long(t)
+	effort.Slow(t)
 	synctest.Test(t, func(t *testing.T) {
 		n := NewMemoryNetwork(1)
 		n.SetFaults(Faults{MinDelay: time.Second})

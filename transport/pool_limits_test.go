@@ -96,7 +96,7 @@ func (t *TCP) dialedAreIdle() bool {
 // TestIdleCallerMakesRoom: of the incoming connections, the one that was idle
 // for longest is closed, but not a new one.
 func TestIdleCallerMakesRoom(t *testing.T) {
-	effort.Long(t)
+	effort.Slow(t)
 	t.Parallel() // it waits most of the time
 	a := listenTCP(t, TCPConfig{MaxIncoming: 1, Timeout: 300 * time.Millisecond})
 	b, c := listenTCP(t, TCPConfig{}), listenTCP(t, TCPConfig{})
@@ -121,7 +121,7 @@ func TestSlowConnectionsAreEnded(t *testing.T) {
 	opening := preamble(forPackets)
 	begun := append(opening[:], 0, 100, 'x')
 	second := append(append(opening[:], 0, 1, 'x'), begun[preambleBytes:]...)
-	for name, c := range map[string]struct {
+	for name, c := range effort.SampleByName("mute", map[string]struct {
 		begin []byte
 		drip  bool // and on and on, byte by byte
 	}{
@@ -133,7 +133,7 @@ func TestSlowConnectionsAreEnded(t *testing.T) {
 		"drips":           {begin: begun, drip: true},
 		"the second half": {begin: second},
 		"the second drip": {begin: second, drip: true},
-	} {
+	}) {
 		t.Run(name, func(t *testing.T) {
 			a := listenTCP(t, TCPConfig{Timeout: 100 * time.Millisecond})
 			conn := call(t, a.Addr(), c.begin...)

@@ -121,7 +121,7 @@ func TestSlowPeerIsGivenUp(t *testing.T) {
 // TestPeerThatVanished takes packets and gives no sign of life, as the system
 // of a machine that lost its power seems to. A peer that does give one stays.
 func TestPeerThatVanished(t *testing.T) {
-	effort.Long(t)
+	effort.Slow(t)
 	t.Parallel() // it waits most of the time
 	const timeout = 500 * time.Millisecond
 	a, b := listenTCP(t, TCPConfig{Timeout: timeout}), listenTCP(t, TCPConfig{Timeout: timeout})

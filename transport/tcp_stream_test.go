@@ -39,7 +39,7 @@ func TestStreamsThatWaitAreBounded(t *testing.T) {
 }
 
 func TestStreamThatNobodyAccepts(t *testing.T) {
-	effort.Long(t)
+	effort.Slow(t)
 	t.Parallel() // it waits most of the time
 	a, b := listenTCP(t, TCPConfig{Timeout: 300 * time.Millisecond}), listenTCP(t, TCPConfig{})
 	out, err := b.DialStream(t.Context(), a.Addr())

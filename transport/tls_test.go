@@ -240,7 +240,7 @@ func TestVerifyConnectionIsCalled(t *testing.T) {
 
 // TestSlowHandshakesAreEnded and bounded, as connections without TLS are.
 func TestSlowHandshakesAreEnded(t *testing.T) {
-	effort.Long(t)
+	effort.Slow(t)
 	ca := newAuthority(t)
 	c := ca.config("a")
 	c.Timeout, c.MaxPerHost = 100*time.Millisecond, 4

@@ -229,7 +229,7 @@ func TestCloseAtAnyMoment(t *testing.T) {
 			a.Close()
 			b.Close()
 			goroutines, files := runtime.NumGoroutine(), openFiles()
-			rounds := effort.Rounds(20, 100)
+			rounds := effort.Rounds(8, 100)
 			for round := range rounds {
 				a, b := k.pair(t)
 				closeUnderLoad(t, a, b, round*100/rounds)

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim"
+	"github.com/swim-go/swim/internal/effort"
 	"github.com/swim-go/swim/internal/repeatable"
 	"github.com/swim-go/swim/interop"
 	"github.com/swim-go/swim/ops/status"
@@ -147,6 +148,7 @@ func TestKeyStatusIsFresh(t *testing.T) {
 
 // JSON takes six bytes for each zero.
 func TestPayloadLimits(t *testing.T) {
+	effort.Slow(t)
 	defer func(before *os.File) { os.Stdin = before }(os.Stdin)
 	bubble(t, func(t *testing.T, _ *swimtest.Cluster) {
 		for _, c := range []struct {

@@ -226,7 +226,7 @@ func (p *process) notifySocket(full bool) net.Conn {
 
 // In each state of its output, the agent starts, reloads, responds and leaves.
 func TestAgentOutlivesItsOutput(t *testing.T) {
-	for name, fault := range outputFaults {
+	for name, fault := range effort.SampleByName("no reader", outputFaults) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			peer, err := swim.Start(swim.Config{Name: "peer", Bind: "127.0.0.1:0", Logger: slog.New(slog.DiscardHandler)})
@@ -277,6 +277,7 @@ func TestAgentWritesFromTheBackground(t *testing.T) {
 
 // An output that works again gets the records of the meantime.
 func TestLogResumes(t *testing.T) {
+	effort.Slow(t)
 	for name, fault := range map[string]func(p *process) (repair func() io.Reader){
 		"FIFO gets a new reader": func(p *process) func() io.Reader {
 			path := filepath.Join(p.Dir, "fifo")
@@ -334,7 +335,7 @@ func TestLastRecordsAreWritten(t *testing.T) {
 // print, it ends with the same status.
 func TestFailedStartEnds(t *testing.T) {
 	log := new(output)
-	for name, to := range map[string]func(p *process) io.Writer{
+	for name, to := range effort.SampleByName("read", map[string]func(p *process) io.Writer{
 		"read":      func(*process) io.Writer { return log },
 		"no reader": func(p *process) io.Writer { return p.brokenPipe() },
 		"full pipe": func(p *process) io.Writer { _, w := p.fullPipe(); return w },
@@ -343,7 +344,7 @@ func TestFailedStartEnds(t *testing.T) {
 			_, w := p.fullPipe()
 			return w
 		},
-	} {
+	}) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			p := newAgentProcess(t, "-key-file", "", "-socket", "/dev/null/s")

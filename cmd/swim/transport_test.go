@@ -13,6 +13,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/swim-go/swim/internal/effort"
 )
 
 // issue writes NAME.crt and NAME.key. The authority has the files of that name,
@@ -69,6 +71,7 @@ func TestUnusableCertificates(t *testing.T) {
 
 // Agents join over their transport, and only over that.
 func TestTransports(t *testing.T) {
+	effort.Slow(t)
 	t.Chdir(t.TempDir())
 	issue(t, "ca", "ca", nil)
 	issue(t, "other", "other", nil)

@@ -18,7 +18,7 @@ import (
 
 func TestContract(t *testing.T) {
 	effort.Long(t)
-	for i, c := range stages(codec.Msgpack{}, textCodec{}) {
+	for i, c := range effort.Sample(stages(codec.Msgpack{}, textCodec{})) {
 		t.Run(fmt.Sprint("stage ", i+1), func(t *testing.T) {
 			swimtest.TestCodec(t, func() swim.Codec { return c })
 		})

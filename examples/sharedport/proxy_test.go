@@ -126,7 +126,7 @@ func await(t *testing.T, what string, members []member, ok func(member) bool) {
 }
 
 func TestBehindProxiesThatRestart(t *testing.T) {
-	effort.Long(t)
+	effort.Slow(t)
 	failed := make(chan string, 1000)
 	members := []member{startMember(t, "ann", failed), startMember(t, "bob", failed), startMember(t, "cat", failed)}
 	for _, m := range members[1:] {

@@ -47,7 +47,7 @@ func TestBurst(t *testing.T) {
 func TestThousandASecond(t *testing.T) {
 	effort.Long(t)
 	const count = 10_000
-	for _, size := range []int{2, 3, 5} {
+	for _, size := range effort.Sample([]int{2, 3, 5}) {
 		l := newLedger(t, 1)
 		l.cluster(size)
 		n, begin := l.Node("n0"), l.Now()

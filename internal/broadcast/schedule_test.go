@@ -1,7 +1,6 @@
 package broadcast_test
 
 import (
-	"flag"
 	"fmt"
 	"testing"
 	"time"
@@ -10,15 +9,13 @@ import (
 	"github.com/swim-go/swim/internal/sim"
 )
 
-var schedules = flag.Int("schedules", effort.Rounds(40, 300), "the number of random schedules")
-
 // TestSchedules lets processes broadcast while others join, leave, crash,
 // restart and pause, and while the network loses, repeats, reorders and splits.
 func TestSchedules(t *testing.T) {
 	effort.Long(t)
-	for seed := range *schedules {
+	for _, seed := range effort.Seeds(40, 300) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
-			l := newLedger(t, uint64(seed))
+			l := newLedger(t, seed)
 			rng := l.Rand()
 			l.cluster(3 + rng.IntN(10))
 			l.Net.Loss, l.Net.Duplicate = 0.3*rng.Float64(), 0.2*rng.Float64()

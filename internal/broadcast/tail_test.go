@@ -15,7 +15,7 @@ import (
 // times as long. So they have to miss far fewer than 1 in 100.
 func TestDeliveriesHaveNoLongTail(t *testing.T) {
 	effort.Long(t)
-	for _, size := range []int{32, 128} {
+	for _, size := range effort.Sample([]int{32, 128}) {
 		for _, loss := range []float64{0, 0.05} {
 			s := sim.New(uint64(size))
 			s.Broadcasts = broadcast.DefaultLimits()

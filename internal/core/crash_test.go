@@ -71,7 +71,7 @@ func TestEndOfAllOthersIsPrivate(t *testing.T) {
 // All members know of a crash within a fraction of a second. One that gossip
 // misses would need ten.
 func TestNewsOfACrashReachesAll(t *testing.T) {
-	effort.Long(t)
+	effort.Slow(t)
 	const size, crashes = 128, 60
 	s := sim.New(1)
 	clusterOf(t, s, size+crashes)

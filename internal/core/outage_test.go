@@ -15,7 +15,7 @@ import (
 // declare none of themselves failed.
 func TestManyFailAtOnce(t *testing.T) {
 	effort.Long(t)
-	for _, test := range []struct{ size, live int }{{3, 2}, {10, 2}, {30, 2}, {30, 10}, {100, 5}, {100, 50}} {
+	for _, test := range effort.Sample([]struct{ size, live int }{{3, 2}, {10, 2}, {30, 2}, {30, 10}, {100, 5}, {100, 50}}) {
 		for seed := range uint64(1) {
 			s := sim.New(seed)
 			clusterOf(t, s, test.size)

@@ -165,7 +165,7 @@ func TestPaper42Overrides(t *testing.T) {
 // the test can fail. Between the probes of neighbours, the bound is twice as long.
 func TestPaper43RoundRobinBound(t *testing.T) {
 	effort.Long(t)
-	for seed := range uint64(effort.Rounds(2, 4)) {
+	for _, seed := range effort.Seeds(2, 4) {
 		if gap, probes := longestGap(seed, nil); gap > 0 || probes < 400 {
 			t.Errorf("seed %d: after %d probes somebody waits for %d too long", seed, probes, gap)
 		}

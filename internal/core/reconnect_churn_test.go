@@ -155,7 +155,7 @@ func TestHealingDoesNotDependOnTheDead(t *testing.T) {
 			c.buryApart(dead/2, 5*time.Second)
 		},
 	}
-	for name, story := range stories {
+	for name, story := range effort.SampleByName("jobs before", stories) {
 		for _, size := range [][2]int{{2, 2}, {5, 1}} {
 			t.Run(fmt.Sprint(name, size), func(t *testing.T) {
 				c := &churn{Sim: sim.New(1)}

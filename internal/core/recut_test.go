@@ -18,7 +18,7 @@ import (
 func TestRepeatedCuts(t *testing.T) {
 	effort.Long(t)
 	for _, test := range []struct{ size, side int }{{3, 1}, {5, 1}, {4, 2}, {5, 2}, {9, 2}, {9, 4}, {30, 10}} {
-		for seed := range uint64(effort.Rounds(5, 20)) {
+		for _, seed := range effort.Seeds(5, 20) {
 			t.Run(fmt.Sprint(test.size, test.side, seed), func(t *testing.T) {
 				s := sim.New(seed)
 				clusterOf(t, s, test.size)
@@ -69,11 +69,11 @@ func TestRepeatedCuts(t *testing.T) {
 func TestVerdictsDoNotCrossACut(t *testing.T) {
 	effort.Long(t)
 	const cuts, allowed = 20, 3
-	for _, test := range []struct {
+	for _, test := range effort.Sample([]struct {
 		size, side int
 		loss       float64
 		lasts      time.Duration
-	}{{4, 2, 0, 3 * time.Second}, {21, 10, 0, 5 * time.Second}, {15, 2, 0.2, 7 * time.Second}} {
+	}{{4, 2, 0, 3 * time.Second}, {21, 10, 0, 5 * time.Second}, {15, 2, 0.2, 7 * time.Second}}) {
 		wrong := map[uint64]bool{}
 		for seed := range uint64(cuts) {
 			s := sim.New(seed)

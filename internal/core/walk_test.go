@@ -28,7 +28,7 @@ var (
 // network is perfect, and all that can find each other have to agree.
 func TestWalks(t *testing.T) {
 	effort.Long(t)
-	first, count := uint64(0), *walksFlag
+	first, count := effort.FirstSeed(), *walksFlag
 	if *walkFlag >= 0 {
 		first, count = uint64(*walkFlag), 1
 	}

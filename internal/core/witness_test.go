@@ -75,7 +75,7 @@ func TestOneAccuserIsNotEnough(t *testing.T) {
 // members all the time. None is declared failed (the case in which Rapid tests
 // memberlist).
 func TestLossyMemberCondemnsNobody(t *testing.T) {
-	effort.Long(t)
+	effort.Slow(t)
 	s := sim.New(3)
 	s.Net.Streams = false
 	s.Net.LossIn, s.Net.LossOut = map[string]float64{}, map[string]float64{}

@@ -1,10 +1,18 @@
-// Package effort sets how much the tests do: the short ones with go test
-// -short, most by default, and all with all of their repetitions if
-// SWIM_TESTS=all is set, as .ci/run does.
+// Package effort sets how much the tests do. Each level includes those before:
+//
+//	go test -short   the tests that take only a moment
+//	go test          one sample of each slower test
+//	SWIM_TESTS=ci    all cases, and the tests that wait in real time: .ci/run
+//	SWIM_TESTS=all   all repetitions, statistics and large sizes: .ci/hunt
+//
+// The flag -run implies SWIM_TESTS=ci: a test that is asked for runs whole.
 package effort
 
 import (
+	"flag"
+	"fmt"
 	"os"
+	"strconv"
 	"testing"
 )
 
@@ -17,13 +25,58 @@ func Long(t testing.TB) {
 	}
 }
 
-// Exhaustive skips the rest of t unless SWIM_TESTS=all is set. It is for slow tests
-// of statistics and large sizes, and those that wait in real time.
+// Slow skips the rest of t below SWIM_TESTS=ci. It is for a test that takes more
+// than 0.2 s, and has no smaller sample.
+func Slow(t testing.TB) {
+	t.Helper()
+	if sampled() {
+		t.Skip("runs with SWIM_TESTS=ci")
+	}
+}
+
+// Exhaustive skips the rest of t below SWIM_TESTS=all. It is for statistics and
+// large sizes, and for tests that a stall of the machine can fail.
 func Exhaustive(t testing.TB) {
 	t.Helper()
 	if !All() {
 		t.Skip("runs with SWIM_TESTS=all")
 	}
+}
+
+// Sample returns the cases of a test, or only the first below SWIM_TESTS=ci.
+func Sample[Case any](cases []Case) []Case {
+	if sampled() {
+		return cases[:1]
+	}
+	return cases
+}
+
+// SampleByName is Sample for a map, whose sample is the case with that name.
+func SampleByName[Case any](name string, cases map[string]Case) map[string]Case {
+	sample, ok := cases[name]
+	if !ok {
+		panic(fmt.Sprintf("there is no case %q; name another sample", name))
+	}
+	if sampled() {
+		return map[string]Case{name: sample}
+	}
+	return cases
+}
+
+// Seeds returns the seeds of a test that has to hold for any seed: one, or the
+// number for SWIM_TESTS=ci or all. They count up from [FirstSeed].
+func Seeds(ci, all int) []uint64 {
+	seeds := make([]uint64, Rounds(ci, all))
+	for i := range seeds {
+		seeds[i] = FirstSeed() + uint64(i)
+	}
+	return Sample(seeds)
+}
+
+// FirstSeed returns SWIM_SEED if that is a number, and otherwise 0.
+func FirstSeed() uint64 {
+	seed, _ := strconv.ParseUint(os.Getenv("SWIM_SEED"), 10, 62) // package repeatable takes any text
+	return seed
 }
 
 // Rounds returns the number of repetitions of a test: usual, or all of them with
@@ -36,4 +89,19 @@ func Rounds(usual, all int) int {
 }
 
 // All reports whether SWIM_TESTS=all is set.
-func All() bool { return os.Getenv("SWIM_TESTS") == "all" }
+func All() bool { return level() == "all" }
+
+func sampled() bool {
+	run := flag.Lookup("test.run")
+	return level() == "" && (run == nil || run.Value.String() == "")
+}
+
+// level reads the variable in each call, so that go test notes it in the key
+// of a cached result. A misspelt level would silently test less.
+func level() string {
+	value := os.Getenv("SWIM_TESTS")
+	if value != "" && value != "ci" && value != "all" {
+		panic(fmt.Sprintf("SWIM_TESTS is %q; use ci or all, or unset it", value))
+	}
+	return value
+}

@@ -108,7 +108,7 @@ func await(t *testing.T, heard chan string, want int) {
 // A process sends something and ends in good order, with payloads in packets and
 // over streams.
 func TestLastWords(t *testing.T) {
-	effort.Long(t)
+	effort.Slow(t)
 	nodes, heard := gather(t, 6, nil)
 	runs := effort.Rounds(4, 12)
 	for run := range runs {

@@ -18,7 +18,7 @@ import (
 func TestGapsOfEndedProcesses(t *testing.T) {
 	effort.Long(t)
 	for _, how := range []string{"leaves", "is killed", "restarts"} {
-		for _, away := range []time.Duration{3 * time.Second, 25 * time.Second, 90 * time.Second} {
+		for _, away := range effort.Sample([]time.Duration{3 * time.Second, 25 * time.Second, 90 * time.Second}) {
 			for cutOff := 1; cutOff <= 2; cutOff++ {
 				for earlier := range 2 {
 					t.Run(fmt.Sprint(how, " ", away, cutOff, earlier), func(t *testing.T) {

@@ -99,7 +99,7 @@ func (t handshaking) DialStream(ctx context.Context, to string) (net.Conn, error
 // must not cause more of them, and no process may be declared failed.
 func TestHandshakesOnABusyHost(t *testing.T) {
 	effort.Long(t)
-	for _, each := range []time.Duration{5 * time.Millisecond, 10 * time.Millisecond, 20 * time.Millisecond} {
+	for _, each := range effort.Sample([]time.Duration{5 * time.Millisecond, 10 * time.Millisecond, 20 * time.Millisecond}) {
 		t.Run(each.String(), func(t *testing.T) {
 			repeatable.Test(t, func(t *testing.T) { startOnBusyHost(t, each) })
 		})

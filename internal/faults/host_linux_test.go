@@ -18,7 +18,7 @@ import (
 // it may change interfaces. It returns true there. The test is skipped where the
 // system does not allow that.
 func inNamespace(t *testing.T) bool {
-	effort.Long(t)
+	effort.Slow(t)
 	const inside = "SWIM_NAMESPACE"
 	if os.Getenv(inside) != "" {
 		return true

@@ -69,7 +69,7 @@ func TestMatrix(t *testing.T) {
 		run(t, *only)
 		return
 	}
-	for _, text := range append(chosen, failed...) {
+	for _, text := range effort.Sample(append(chosen, failed...)) {
 		t.Run(text, func(t *testing.T) { run(t, text) })
 	}
 }

@@ -69,9 +69,9 @@ func (d *trapped) merge(context.Context, swim.Member, []swim.Member) error { d.a
 func TestNoCallbackIsTheLast(t *testing.T) {
 	effort.Long(t)
 	for how, end := range map[string]func(){"Goexit": runtime.Goexit, "panic": func() { panic("oh") }} {
-		for _, name := range []string{
+		for _, name := range effort.Sample([]string{
 			"Event", "Message", "Broadcast", "Missed", "Ping", "LocalState", "MergeState", "Discover", "Admit", "Merge", "Logger",
-		} {
+		}) {
 			t.Run(name+"/"+how, func(t *testing.T) {
 				bubble(t, func(t *testing.T, n network) {
 					d := &trapped{trap: &trap{end: end}, name: name}

@@ -15,7 +15,7 @@ import (
 )
 
 func TestExpiredCertificateIsLogged(t *testing.T) {
-	effort.Long(t)
+	effort.Slow(t)
 	t.Parallel()
 	ca, logA, logB := newAuthority(t), new(lines), new(lines)
 	brief := func(c *transport.TLSConfig) { c.MaxAge = 200 * time.Millisecond }

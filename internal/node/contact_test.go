@@ -72,7 +72,7 @@ func TestStaleSeeds(t *testing.T) {
 // Seeds that are members by then need not exchange their lists with a new node,
 // and those of another part of the cluster do.
 func TestFurtherSeedsAreContactedIfUnknown(t *testing.T) {
-	effort.Long(t)
+	effort.Slow(t)
 	bubble(t, func(t *testing.T, n network) {
 		var names []string
 		for i := range 100 {

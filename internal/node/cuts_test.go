@@ -78,7 +78,7 @@ func wantNoMajority(t *testing.T, d time.Duration, size int, nodes ...*swim.Node
 }
 
 func TestMuteNodeLosesMajority(t *testing.T) {
-	for _, size := range []int{5, 9, 32} {
+	for _, size := range effort.Sample([]int{5, 9, 32}) {
 		withCuts(t, size, 3, func(t *testing.T, c *cutCluster) {
 			c.Network.Cut(nodeNames(0, 1), nodeNames(1, size))
 			time.Sleep(10 * time.Second)

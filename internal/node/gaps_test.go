@@ -100,7 +100,7 @@ func (c *gapCluster) wantQuiet(d time.Duration) {
 // the last process, which has received none of those broadcasts.
 func TestGapsAreToldAfterRestarts(t *testing.T) {
 	for _, restarts := range []int{1, 3} {
-		for _, away := range []time.Duration{0, 25 * time.Second, 10 * time.Minute} {
+		for _, away := range effort.Sample([]time.Duration{0, 25 * time.Second, 10 * time.Minute}) {
 			t.Run(fmt.Sprint(restarts, " and ", away), func(t *testing.T) {
 				repeatable.Test(t, func(t *testing.T) {
 					c := newGapCluster(t, 3, 0)
@@ -180,11 +180,11 @@ func TestEndedProcessesAreForgottenQuietly(t *testing.T) {
 // that live throughout account for all broadcasts.
 func TestGapsInRandomSchedules(t *testing.T) {
 	effort.Long(t)
-	for i := range effort.Rounds(5, 200) {
+	for _, i := range effort.Seeds(5, 200) {
 		t.Run(fmt.Sprint(i), func(t *testing.T) {
 			repeatable.Test(t, func(t *testing.T) {
 				const steady = 3
-				rng := rand.New(rand.NewPCG(uint64(i), 0))
+				rng := rand.New(rand.NewPCG(i, 0))
 				c := newGapCluster(t, steady+2, 0)
 				senders := []int{steady, steady + 1}
 				sent := map[string]int{}

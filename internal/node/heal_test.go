@@ -13,7 +13,7 @@ import (
 // although most failed members are dead and one side is at other addresses by
 // then.
 func TestPartitionHealsAfterChurn(t *testing.T) {
-	effort.Long(t)
+	effort.Slow(t)
 	bubble(t, func(t *testing.T, n network) {
 		nodes := n.cluster("a", "b", "c", "d")
 		for i := range 150 {

@@ -140,7 +140,7 @@ func incompressible(bytes int) []byte {
 // onNarrowPaths runs a test on several kinds of narrow networks.
 func onNarrowPaths(t *testing.T, streams bool, test func(*testing.T, *narrowCluster)) {
 	effort.Long(t)
-	for _, way := range []struct {
+	for _, way := range effort.Sample([]struct {
 		name   string
 		size   int
 		narrow func(from, to string) bool
@@ -149,8 +149,8 @@ func onNarrowPaths(t *testing.T, streams bool, test func(*testing.T, *narrowClus
 		{"from one", 3, func(from, _ string) bool { return from == "node-0" }},
 		{"to one", 4, func(_, to string) bool { return to == "node-1" }},
 		{"only pair", 2, func(from, _ string) bool { return from == "node-0" }},
-	} {
-		for _, limit := range []int{1252, 1200, 900, 548} {
+	}) {
+		for _, limit := range effort.Sample([]int{900, 1252, 1200, 548}) {
 			t.Run(fmt.Sprint(way.name, " ", limit), func(t *testing.T) {
 				repeatable.Test(t, func(t *testing.T) {
 					test(t, newNarrowCluster(t, way.size, streams, func(bytes int, from, to string) bool { return bytes > limit && way.narrow(from, to) }))
@@ -223,7 +223,7 @@ func TestMessagesAndQueriesPassNarrowPaths(t *testing.T) {
 
 // The burst is over before the narrow path is found.
 func TestBurstPassesNarrowNetwork(t *testing.T) {
-	effort.Long(t)
+	effort.Slow(t)
 	repeatable.Test(t, func(t *testing.T) {
 		c := newNarrowCluster(t, 16, true, func(bytes int, _, _ string) bool { return bytes > 548 })
 		c.broadcast(1000, 100, 100, 100, 800)

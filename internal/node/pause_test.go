@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim"
+	"github.com/swim-go/swim/internal/effort"
 	"github.com/swim-go/swim/internal/repeatable"
 	"github.com/swim-go/swim/swimtest"
 	"github.com/swim-go/swim/transport"
@@ -172,7 +173,7 @@ var pauseSetups = map[string]pauseSetup{
 }
 
 func TestPausesFailNoMember(t *testing.T) {
-	for name, s := range pauseSetups {
+	for name, s := range effort.SampleByName("8", pauseSetups) {
 		t.Run(name, func(t *testing.T) {
 			repeatable.Test(t, func(t *testing.T) {
 				c := s.start(t)

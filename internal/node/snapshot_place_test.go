@@ -9,6 +9,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/swim-go/swim/internal/effort"
 )
 
 func (k *kept) put(name, content string) {
@@ -169,7 +171,7 @@ func (dropping) DialStream(ctx context.Context, _ string) (net.Conn, error) {
 
 func TestRememberedAddressWithAnotherMember(t *testing.T) {
 	long := strings.Repeat("n", 255)
-	for way, configure := range map[string]func(*Config){
+	for way, configure := range effort.SampleByName("streams", map[string]func(*Config){
 		"streams":         func(*Config) {},
 		"packets only":    func(c *Config) { c.Transport, c.CompressPackets = struct{ Transport }{c.Transport}, true },
 		"streams dropped": func(c *Config) { c.Transport = dropping{c.Transport.(StreamTransport)} },
@@ -177,7 +179,7 @@ func TestRememberedAddressWithAnotherMember(t *testing.T) {
 			c.Transport, c.Machine.Admit = dropping{c.Transport.(StreamTransport)}, func(Member) error { return nil }
 		},
 		"admission": func(c *Config) { c.Machine.Admit = func(Member) error { return nil } },
-	} {
+	}) {
 		for _, c := range []struct {
 			name, seed   string
 			silent, want int

@@ -295,7 +295,7 @@ func TestRestartedProxyIsCheap(t *testing.T) {
 // living member failed once in some hundred runs, as without watches.
 func TestRandomWallsAreNoCrash(t *testing.T) {
 	effort.Long(t)
-	for seed := range uint64(effort.Rounds(10, 1000)) {
+	for _, seed := range effort.Seeds(10, 1000) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			bubble(t, func(t *testing.T, n network) {
 				rng := rand.New(rand.NewPCG(seed, 7))

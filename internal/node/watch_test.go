@@ -144,7 +144,7 @@ func TestRestartAtOnceIsNoCrash(t *testing.T) {
 // Processes end and begin at random moments.
 func TestRandomRestartsAreNoCrash(t *testing.T) {
 	effort.Long(t)
-	for seed := range uint64(effort.Rounds(6, 500)) {
+	for _, seed := range effort.Seeds(6, 500) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			bubble(t, func(t *testing.T, n network) {
 				rng := rand.New(rand.NewPCG(seed, 8))

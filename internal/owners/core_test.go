@@ -9,6 +9,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/swim-go/swim/internal/effort"
 )
 
 // owners are the types of internal/core whose fields only their own methods
@@ -26,7 +28,7 @@ func TestEachStateOfTheCoreHasOneOwner(t *testing.T) {
 }
 
 func TestOwnerRulesCatch(t *testing.T) {
-	for bug, want := range map[string]string{
+	for bug, want := range effort.SampleByName("type part struct{ m *Machine }", map[string]string{
 		"type part struct{ m *Machine }":                             "names the Machine",
 		"func (g *gossip) f() { _ = g.detector.(*Machine) }":         "names the Machine",
 		"func (m *Machine) f() { m.table.rows[1].refuses = true }":   "changes a field of table",
@@ -40,7 +42,7 @@ func TestOwnerRulesCatch(t *testing.T) {
 		"func (m *Machine) f(s *suspicion) { s.unproven++ }":         "doubt.go: f changes",
 		"func (m *Machine) f() { m.health.NoteSlow() }":              "doubt.go: f changes",
 		"func (m *Machine) f() { _ = m.jitter(1) }":                  "doubt.go: f changes",
-	} {
+	}) {
 		if got := strings.Join(checkOwners(t, bug), "\n"); !strings.Contains(got, want) {
 			t.Errorf("%s: got %q, want %q", bug, got, want)
 		}

@@ -20,7 +20,7 @@
 // lose no data, clocks agree, and no two processes share a name or an address
 // at the same time.
 //
-// go test runs 40 seeds, and 300 with SWIM_TESTS=all. Seeds from 1,000,000 on
+// SWIM_TESTS=ci runs 40 seeds, and SWIM_TESTS=all 300. Seeds from 1,000,000 on
 // also have dismissals. These flags list the seeds that break each promise,
 // shrink the plan of one, and print all that happens in a plan:
 //

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim"
+	"github.com/swim-go/swim/internal/effort"
 )
 
 func TestPageHasEachPromise(t *testing.T) {
@@ -84,6 +85,7 @@ var bugs = []bug{
 }
 
 func TestPlantedBugsAreFound(t *testing.T) {
+	effort.Slow(t)
 	for _, b := range bugs {
 		t.Run(b.promise, func(t *testing.T) {
 			p, err := parse(b.plan)

@@ -70,7 +70,7 @@ func TestRandom(t *testing.T) {
 		seeds = []uint64{*seedFlag}
 	}
 	shrunk := false // only the first failure is: it takes many runs
-	for _, seed := range seeds {
+	for _, seed := range effort.Sample(seeds) {
 		all := broken(t, generate(seed), options{})
 		for try := 1; *seedFlag != 0 && len(all) == 0 && try < replays; try++ {
 			all = broken(t, generate(seed), options{})
@@ -129,6 +129,9 @@ func TestHunt(t *testing.T) {
 			failed[seed] = true
 		}
 		t.Errorf("%-24s %5d %v", name, len(seeds), seeds[:min(len(seeds), shownSeeds)])
+		for _, seed := range seeds[:min(len(seeds), shownSeeds)] {
+			t.Logf("replay: go test ./internal/promises -run TestRandom -seed %d", seed)
+		}
 	}
 	fmt.Printf("%d of %d runs broke a promise, in %v\n", len(failed), *seedsFlag, time.Since(began).Round(time.Second))
 }

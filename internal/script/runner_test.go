@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim"
+	"github.com/swim-go/swim/internal/effort"
 	"github.com/swim-go/swim/query"
 	"github.com/swim-go/swim/tags"
 )
@@ -322,10 +323,10 @@ func TestTimeLimit(t *testing.T) {
 
 func TestCloseEndsWholeGroups(t *testing.T) {
 	t.Parallel()
-	for name, command := range map[string]string{
+	for name, command := range effort.SampleByName("its child does", map[string]string{
 		"the script ignores SIGTERM": `trap "" TERM; sleep 600 & echo x >>began; sleep 600`,
 		"its child does":             `(trap "" TERM; echo x >>began; sleep 600) & wait`,
-	} {
+	}) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			f := start(t, "broadcast,query=exec 3>alive; "+command)
@@ -349,6 +350,7 @@ func TestCloseEndsWholeGroups(t *testing.T) {
 // The daemon holds all three pipes, does not read, and writes more than a pipe
 // holds after its script has ended.
 func TestDaemonSurvives(t *testing.T) {
+	effort.Slow(t)
 	t.Parallel()
 	f := start(t, `broadcast,query=exec 3<&0; (`+gate+`; printf %200000s && printf %200000s >&2 && printf x >>daemon) & echo started`)
 	f.Broadcast(ada, "deploy", allBytes(1024))

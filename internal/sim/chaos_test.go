@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"cmp"
 	"flag"
 	"fmt"
 	"testing"
@@ -14,18 +15,16 @@ var (
 )
 
 // eachSeed calls run with the seeds of a test and returns their number.
-func eachSeed(usual uint64, run func(seed uint64)) uint64 {
+func eachSeed(first uint64, usual int, run func(seed uint64)) uint64 {
 	if *seedFlag >= 0 {
 		run(uint64(*seedFlag))
 		return 1
 	}
-	if *seedsFlag > 0 {
-		usual = *seedsFlag
+	count := cmp.Or(*seedsFlag, uint64(usual))
+	for i := range count {
+		run(first + i)
 	}
-	for seed := range usual {
-		run(seed)
-	}
-	return usual
+	return count
 }
 
 // replay returns the command that repeats a run of a test.
@@ -38,14 +37,14 @@ func replay(t *testing.T, seed uint64) string {
 func TestChaos(t *testing.T) {
 	effort.Long(t)
 	transitions := 0
-	seeds := eachSeed(uint64(effort.Rounds(12, 60)), func(seed uint64) {
+	seeds := eachSeed(effort.FirstSeed(), len(effort.Seeds(12, 60)), func(seed uint64) {
 		n, err := Chaos(seed)
 		if err != nil {
 			t.Fatalf("%v\n%s", err, replay(t, seed))
 		}
 		transitions += n
 	})
-	if uint64(transitions) < seeds*500 && *seedFlag < 0 {
+	if uint64(transitions) < seeds*500 && seeds > 1 {
 		t.Errorf("%d changes of belief in all: the faults do nothing", transitions)
 	}
 }

@@ -18,7 +18,7 @@ import (
 func TestFreezesBuryNobodyElse(t *testing.T) {
 	effort.Long(t)
 	var sum frozenRun
-	seeds := eachSeed(uint64(effort.Rounds(24, 48)), func(seed uint64) {
+	seeds := eachSeed(effort.FirstSeed(), len(effort.Seeds(24, 48)), func(seed uint64) {
 		r := freezes(t, seed, core.LAN())
 		if r.wrong != "" {
 			t.Fatalf("%s\n%s", r.wrong, replay(t, seed))
@@ -34,7 +34,7 @@ func TestFreezesBuryNobodyElse(t *testing.T) {
 	t.Logf("%d runs: %+v", seeds, sum)
 	// The freezes have an effect: frozen members are declared failed, and released ones
 	// suspect others, and postpone their failures.
-	if *seedFlag < 0 && (uint64(sum.freezes) < 5*seeds || uint64(sum.failures) < 20*seeds || sum.accusations == 0 || sum.postponed == 0) {
+	if seeds > 1 && (uint64(sum.freezes) < 5*seeds || uint64(sum.failures) < 20*seeds || sum.accusations == 0 || sum.postponed == 0) {
 		t.Errorf("the freezes do nothing: %+v in %d runs", sum, seeds)
 	}
 }

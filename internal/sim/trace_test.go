@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/effort"
 )
 
 // The trace is a checksum of all outputs of all Machines in a run with random
@@ -34,7 +35,7 @@ func TestTrace(t *testing.T) {
 		t.Skip("runs with -sums or -steps; see tools/trace")
 	}
 	sums, steps := traceFile(t, *sumsFlag), traceFile(t, *stepsFlag)
-	eachSeed(traceSeeds, func(seed uint64) {
+	eachSeed(0, traceSeeds, func(seed uint64) {
 		returned := false
 		defer func() {
 			if !returned {
@@ -73,7 +74,7 @@ func traceFile(t *testing.T, path string) io.Writer {
 // The second run writes its steps, which must not change the checksum either.
 func TestTraceRepeats(t *testing.T) {
 	sums := make(map[uint64]bool)
-	for seed := range uint64(3) {
+	for _, seed := range effort.Seeds(3, 3) {
 		first, second := runTrace(seed, nil), runTrace(seed, io.Discard)
 		if first.sum != second.sum || first.inputs != second.inputs {
 			t.Errorf("seed %d: %d inputs and checksum %x, then %d and %x", seed, first.inputs, first.sum, second.inputs, second.sum)
@@ -86,6 +87,7 @@ func TestTraceRepeats(t *testing.T) {
 }
 
 func TestTraceUsesEveryMethod(t *testing.T) {
+	effort.Slow(t)
 	unused := make(map[string]bool)
 	for method := range reflect.TypeFor[*core.Machine]().Methods() {
 		unused[method.Name] = true

@@ -225,7 +225,7 @@ func TestFindingsTellThePresent(t *testing.T) {
 	if repeatable.DetectsRaces {
 		lasts, step = 17*time.Second, 17*time.Second
 	}
-	for _, story := range stories {
+	for _, story := range effort.Sample(stories) {
 		t.Run(story.name, func(t *testing.T) {
 			withSite(t, story.over, 4, func(s *site) {
 				asked := slices.Sorted(maps.Keys(story.want))
@@ -259,7 +259,7 @@ func nothing(lines []string) bool { return len(lines) == 0 }
 func TestHealthySiteHasNoFindings(t *testing.T) {
 	effort.Long(t)
 	rounds := map[string]int{"UDP": effort.Rounds(10, 100), "TCP": 3, "TLS": 3}
-	for _, over := range []string{"UDP", "TCP", "TLS"} {
+	for _, over := range effort.Sample([]string{"UDP", "TCP", "TLS"}) {
 		withSite(t, over, 8, func(s *site) {
 			s.network.SetFaults(transport.Faults{Loss: 0.05, MinDelay: time.Millisecond, MaxDelay: 5 * time.Millisecond})
 			for range rounds[over] {

@@ -143,7 +143,7 @@ func TestRepairedLinkIsGoodAtOnce(t *testing.T) {
 // A probe notices a bad link after some periods for each member of the cluster,
 // so Examine finds it by pings also in large ones.
 func TestLinkIsFoundInLargeClusters(t *testing.T) {
-	effort.Long(t)
+	effort.Slow(t)
 	bubble(t, 60, nil, func(t *testing.T, c *cluster) {
 		time.Sleep(10 * time.Second)
 		for _, pair := range [][2]string{{"node-0", "node-54"}, {"node-40", "node-41"}} {
@@ -157,7 +157,7 @@ func TestLinkIsFoundInLargeClusters(t *testing.T) {
 // Pings of members that do not respond delay others, but no link is called bad
 // because of a ping that was never sent.
 func TestNoLinkIsBadWithoutPings(t *testing.T) {
-	effort.Long(t)
+	effort.Slow(t)
 	bubble(t, 60, nil, func(t *testing.T, c *cluster) {
 		time.Sleep(time.Minute)
 		var sides [2][]string

@@ -54,12 +54,9 @@ func (l withServer) Close() error {
 }
 
 func TestContract(t *testing.T) {
-	effort.Long(t)
+	effort.Slow(t)
 	for _, scheme := range []string{"http", "https"} {
 		t.Run(scheme, func(t *testing.T) {
-			if scheme == "https" {
-				effort.Exhaustive(t)
-			}
 			swimtest.TestTransport(t, func(t *testing.T) swim.Transport {
 				l, server := serve(t)
 				var d Dialer

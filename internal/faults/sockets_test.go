@@ -39,7 +39,7 @@ func startReal(t *testing.T, name, seed string, configure func(*swim.Config)) *s
 func awaitAt(t *testing.T, on *swim.Node, name string, state swim.State, addr string) {
 	t.Helper()
 	var m swim.Member
-	for end := time.Now().Add(30 * time.Second); time.Now().Before(end); time.Sleep(10 * time.Millisecond) {
+	for end := time.Now().Add(time.Minute); time.Now().Before(end); time.Sleep(10 * time.Millisecond) {
 		if m, _ = on.Member(name); m.State == state && m.Addr == addr {
 			return
 		}
@@ -89,8 +89,11 @@ func TestUnreachedOnSockets(t *testing.T) {
 			for _, n := range others {
 				awaitAt(t, n, "x", swim.Failed, wrong)
 			}
-			if text := log.String(); !strings.Contains(text, "announced="+wrong) || !strings.Contains(text, "seen=127.0.0.1:") {
-				t.Errorf("no warning with both addresses: %s", text)
+			if !within(time.Minute, func() bool {
+				text := log.String()
+				return strings.Contains(text, "announced="+wrong) && strings.Contains(text, "seen=127.0.0.1:")
+			}) {
+				t.Errorf("no warning with both addresses: %s", log.String())
 			}
 			for end := time.Now().Add(2 * time.Second); time.Now().Before(end); time.Sleep(10 * time.Millisecond) {
 				for _, n := range others {

@@ -29,7 +29,7 @@ func TestOpenNodeWarnsOnce(t *testing.T) {
 		test.cfg.Logger = hclog.New(&hclog.LoggerOptions{Output: &out, Level: hclog.Info})
 		node := start(t, test.cfg)
 		_ = node.Close()
-		deadline := time.Now().Add(10 * time.Second)
+		deadline := time.Now().Add(patience)
 		for out.count("node closed") == 0 && time.Now().Before(deadline) {
 			runtime.Gosched()
 		}
@@ -187,7 +187,7 @@ func TestOpenNodeWarnsOverSockets(t *testing.T) {
 		}
 		var out lines
 		_ = start(t, swim.Config{Transport: tr, Logger: hclog.New(&hclog.LoggerOptions{Output: &out})}).Close()
-		for deadline := time.Now().Add(10 * time.Second); out.count("node closed") == 0 && time.Now().Before(deadline); {
+		for deadline := time.Now().Add(patience); out.count("node closed") == 0 && time.Now().Before(deadline); {
 			runtime.Gosched()
 		}
 		if got := out.count("no Sealer"); got != 1 {

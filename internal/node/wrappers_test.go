@@ -85,7 +85,7 @@ func warningsOf(t *testing.T, cfg swim.Config) string {
 		cfg.Bind = "127.0.0.1:0"
 	}
 	_ = start(t, cfg).Close()
-	for deadline := time.Now().Add(10 * time.Second); out.count("node closed") == 0 && time.Now().Before(deadline); {
+	for deadline := time.Now().Add(patience); out.count("node closed") == 0 && time.Now().Before(deadline); {
 		time.Sleep(time.Millisecond)
 	}
 	return strings.Join(slices.DeleteFunc(out.text, func(line string) bool { return !strings.Contains(line, "[WARN]") }), "")

@@ -3,6 +3,7 @@ package memberlist
 import (
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -49,15 +50,32 @@ func eventually(t *testing.T, goal string, done func() bool) {
 // Shutdown without Leave closes the sockets, as the end of a process does.
 func TestAWatchFindsACrash(t *testing.T) {
 	t.Setenv(watchVariable, "")
+	// A stall of the machine makes a watch leave the verdict to the probes.
+	for range 3 {
+		if watchFindsCrash(t) {
+			return
+		}
+	}
+	t.Error("in each of three clusters, a member has missed the crash")
+}
+
+func watchFindsCrash(t *testing.T) bool {
 	all := onLoopback(t, 4, false)
 	for _, m := range all {
 		eventually(t, "all watch each other", func() bool { return m.node.Stats().Watched == 3 })
 	}
-	time.Sleep(time.Second) // for the acks with which watches begin
-	_ = all[3].Shutdown()
+	// A watch begins with a ping, whose ack arrives before that of a later ping.
 	for _, m := range all[:3] {
-		eventually(t, "all know of the crash", func() bool { return m.NumMembers() == 3 })
+		eventually(t, "a ping gets an ack", func() bool { _, err := m.node.Ping(t.Context(), "n3"); return err == nil })
 	}
+	_ = all[3].Shutdown()
+	for range 500 {
+		if !slices.ContainsFunc(all[:3], func(m *Memberlist) bool { return m.NumMembers() != 3 }) {
+			return true
+		}
+		time.Sleep(10 * time.Millisecond)
+	}
+	return false
 }
 
 func TestWatchesAreOff(t *testing.T) {

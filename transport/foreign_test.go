@@ -96,6 +96,13 @@ func listenForeign(t testing.TB, c TCPConfig) *TCP {
 	return tcp
 }
 
+// listen returns a transport on n with the limits of c.
+func (n *pipes) listen(t testing.TB, addr string, c TCPConfig) *TCP {
+	t.Helper()
+	c.Listener, c.Dial = n.config(addr).Listener, n.dial
+	return listenForeign(t, c)
+}
+
 func send(t testing.TB, from either, p, to string) {
 	t.Helper()
 	if err := from.WritePacket([]byte(p), to); err != nil {

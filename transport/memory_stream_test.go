@@ -64,8 +64,8 @@ func TestStreamDelaysInRealTime(t *testing.T) {
 	p := []byte("x")
 	for range effort.Rounds(1, 5) {
 		out, in := openStream(t, a, b)
-		out.SetDeadline(time.Now().Add(10 * time.Second))
-		in.SetDeadline(time.Now().Add(10 * time.Second))
+		out.SetDeadline(time.Now().Add(patience))
+		in.SetDeadline(time.Now().Add(patience))
 		for range 50 {
 			for _, c := range [][2]net.Conn{{out, in}, {in, out}} {
 				if _, err := c[0].Write(p); err != nil {

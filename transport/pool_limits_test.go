@@ -9,6 +9,7 @@ import (
 	"runtime"
 	"syscall"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/swim-go/swim/internal/effort"
@@ -45,9 +46,7 @@ func TestManyConnectionsOfOneHost(t *testing.T) {
 	if s := a.Stats(); s.Incoming > limit {
 		t.Errorf("%d connections for packets, want at most %d", s.Incoming, limit)
 	}
-	if n := runtime.NumGoroutine() - goroutines; n > 5*limit {
-		t.Errorf("%d goroutines more", n)
-	}
+	wantBack(t, "goroutines", runtime.NumGoroutine, goroutines+5*limit)
 	// Another host is served all the same.
 	ask(t, b, a, "hello")
 }
@@ -96,22 +95,23 @@ func (t *TCP) dialedAreIdle() bool {
 // TestIdleCallerMakesRoom: of the incoming connections, the one that was idle
 // for longest is closed, but not a new one.
 func TestIdleCallerMakesRoom(t *testing.T) {
-	effort.Slow(t)
-	t.Parallel() // it waits most of the time
-	a := listenTCP(t, TCPConfig{MaxIncoming: 1, Timeout: 300 * time.Millisecond})
-	b, c := listenTCP(t, TCPConfig{}), listenTCP(t, TCPConfig{})
-	ask(t, b, a, "first")
-	eventually(t, "makes room", func() bool {
-		if err := c.WritePacket([]byte("second"), a.Addr()); err != nil {
-			t.Fatal(err)
+	synctest.Test(t, func(t *testing.T) {
+		n := &pipes{remote: textAddr("10.0.0.2:443")}
+		a := n.listen(t, "10.0.0.1:1", TCPConfig{MaxIncoming: 1, Timeout: 300 * time.Millisecond})
+		b, c := n.listen(t, "10.0.0.2:1", TCPConfig{}), n.listen(t, "10.0.0.2:2", TCPConfig{})
+		ask(t, b, a, "first")
+		eventually(t, "makes room", func() bool {
+			if err := c.WritePacket([]byte("second"), a.Addr()); err != nil {
+				t.Fatal(err)
+			}
+			return a.Stats().Accepted == 2
+		})
+		wantPacket(t, a, "second")
+		eventually(t, "counted", func() bool { return a.Stats().Shed == 1 })
+		if s := a.Stats(); s.Incoming != 1 || s.Refused == 0 {
+			t.Errorf("%+v", s)
 		}
-		return a.Stats().Accepted == 2
 	})
-	wantPacket(t, a, "second")
-	eventually(t, "counted", func() bool { return a.Stats().Shed == 1 })
-	if s := a.Stats(); s.Incoming != 1 || s.Refused == 0 {
-		t.Errorf("%+v", s)
-	}
 }
 
 // TestSlowConnectionsAreEnded: those that say nothing, or draw it out.
@@ -224,7 +224,16 @@ func TestFloodFromOnePeer(t *testing.T) {
 	if err := b.WritePacket([]byte("a word"), a.Addr()); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "both are connected", func() bool { return a.Stats().Accepted == 2 })
+	eventually(t, "a packet of each is read", func() bool {
+		a.pool.mu.Lock()
+		defer a.pool.mu.Unlock()
+		for _, s := range a.pool.accepted {
+			if _, _, silent := s.incomingUse(); silent {
+				return false
+			}
+		}
+		return len(a.pool.accepted) == 2
+	})
 	buf := make([]byte, 1500)
 	for range 10 * arrivedPackets {
 		if err := flood.WritePacket(p, a.Addr()); err != nil {

@@ -8,6 +8,7 @@ import (
 	"runtime"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/swim-go/swim/internal/effort"
@@ -57,7 +58,7 @@ func call(t testing.TB, to string, begin ...byte) net.Conn {
 // wantEnded reads until the other side has ended the connection.
 func wantEnded(t testing.TB, c net.Conn) {
 	t.Helper()
-	c.SetReadDeadline(time.Now().Add(10 * time.Second))
+	c.SetReadDeadline(time.Now().Add(patience))
 	if _, err := io.Copy(io.Discard, c); errors.Is(err, errTimeout) {
 		t.Fatal("the connection was not ended")
 	}
@@ -121,32 +122,36 @@ func TestSlowPeerIsGivenUp(t *testing.T) {
 // TestPeerThatVanished takes packets and gives no sign of life, as the system
 // of a machine that lost its power seems to. A peer that does give one stays.
 func TestPeerThatVanished(t *testing.T) {
-	effort.Slow(t)
-	t.Parallel() // it waits most of the time
-	const timeout = 500 * time.Millisecond
-	a, b := listenTCP(t, TCPConfig{Timeout: timeout}), listenTCP(t, TCPConfig{Timeout: timeout})
-	vanished := deaf(t, func(c net.Conn) {
-		accepts(c)
-		go io.Copy(io.Discard, c)
+	synctest.Test(t, func(t *testing.T) {
+		const timeout = 500 * time.Millisecond
+		const vanished = "10.0.0.3:1"
+		n, config := new(pipes), TCPConfig{Timeout: timeout}
+		a, b := n.listen(t, "10.0.0.1:1", config), n.listen(t, "10.0.0.2:1", config)
+		l := n.config(vanished).Listener
+		go func() {
+			c, _ := l.Accept()
+			accepts(c)
+			_, _ = io.Copy(io.Discard, c)
+		}()
+		buf := make([]byte, 8)
+		tick := time.NewTicker(timeout / 8)
+		defer tick.Stop()
+		deadline := time.After(10 * time.Second)
+		for a.Stats().TimedOut == 0 {
+			if err := errors.Join(a.WritePacket([]byte("x"), vanished), a.WritePacket([]byte("x"), b.Addr()),
+				second(b.ReadPacket(buf))); err != nil {
+				t.Fatal(err)
+			}
+			select {
+			case <-tick.C:
+			case <-deadline:
+				t.Fatalf("not noticed: %+v", a.Stats())
+			}
+		}
+		if s := b.Stats(); s.Accepted != 1 || s.Incoming != 1 {
+			t.Errorf("who did answer was given up: %+v", s)
+		}
 	})
-	buf := make([]byte, 8)
-	tick := time.NewTicker(timeout / 8)
-	defer tick.Stop()
-	deadline := time.After(10 * time.Second)
-	for a.Stats().TimedOut == 0 {
-		if err := errors.Join(a.WritePacket([]byte("x"), vanished), a.WritePacket([]byte("x"), b.Addr()),
-			second(b.ReadPacket(buf))); err != nil {
-			t.Fatal(err)
-		}
-		select {
-		case <-tick.C:
-		case <-deadline:
-			t.Fatalf("not noticed: %+v", a.Stats())
-		}
-	}
-	if s := b.Stats(); s.Accepted != 1 || s.Incoming != 1 {
-		t.Errorf("who did answer was given up: %+v", s)
-	}
 }
 
 // TestRestartedPeerIsFoundAgain: and the time until then costs few dials.

@@ -3,6 +3,7 @@ package transport
 import (
 	"io"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/swim-go/swim/internal/effort"
@@ -39,16 +40,17 @@ func TestStreamsThatWaitAreBounded(t *testing.T) {
 }
 
 func TestStreamThatNobodyAccepts(t *testing.T) {
-	effort.Slow(t)
-	t.Parallel() // it waits most of the time
-	a, b := listenTCP(t, TCPConfig{Timeout: 300 * time.Millisecond}), listenTCP(t, TCPConfig{})
-	out, err := b.DialStream(t.Context(), a.Addr())
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer out.Close()
-	wantEnded(t, out)
-	eventually(t, "counted", func() bool { return a.Stats().Refused == 1 })
+	synctest.Test(t, func(t *testing.T) {
+		n := new(pipes)
+		a, b := n.listen(t, "10.0.0.1:1", TCPConfig{Timeout: 300 * time.Millisecond}), n.listen(t, "10.0.0.2:1", TCPConfig{})
+		out, err := b.DialStream(t.Context(), a.Addr())
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer out.Close()
+		wantEnded(t, out)
+		eventually(t, "counted", func() bool { return a.Stats().Refused == 1 })
+	})
 }
 
 // TestStreamsHaveNoDeadline: the deadline for the preamble is removed.

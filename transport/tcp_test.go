@@ -2,6 +2,7 @@ package transport
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"net"
 	"net/netip"
@@ -86,12 +87,20 @@ func BenchmarkFlood(b *testing.B) {
 	}
 }
 
-// listenTCP listens on loopback unless c says otherwise.
+const (
+	// patience is the time for something that has to happen, on a busy machine.
+	patience = 30 * time.Second
+	// longTimeout is a TCPConfig.Timeout that outlasts a test.
+	longTimeout = 2 * patience
+)
+
+// listenTCP listens on loopback, with longTimeout, unless c says otherwise.
 func listenTCP(t testing.TB, c TCPConfig) *TCP {
 	t.Helper()
 	if c.Bind == "" {
 		c.Bind = loopback(1) + ":0"
 	}
+	c.Timeout = cmp.Or(c.Timeout, longTimeout)
 	tcp, err := ListenTCP(c)
 	if err != nil {
 		t.Fatal(err)
@@ -103,14 +112,14 @@ func listenTCP(t testing.TB, c TCPConfig) *TCP {
 // eventually waits until ok returns true.
 func eventually(t testing.TB, what string, ok func() bool) {
 	t.Helper()
-	deadline := time.After(10 * time.Second)
+	deadline := time.After(patience)
 	tick := time.NewTicker(time.Millisecond)
 	defer tick.Stop()
 	for !ok() {
 		select {
 		case <-tick.C:
 		case <-deadline:
-			t.Fatalf("%s: not within 10 s", what)
+			t.Fatalf("%s: not within %v", what, patience)
 		}
 	}
 }

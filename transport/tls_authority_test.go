@@ -1,6 +1,7 @@
 package transport
 
 import (
+	"cmp"
 	"crypto/ecdsa"
 	"crypto/elliptic"
 	"crypto/rand"
@@ -92,6 +93,7 @@ func listenTLS(t testing.TB, c TLSConfig) *TLS {
 	if c.Bind == "" {
 		c.Bind = loopback(1) + ":0"
 	}
+	c.Timeout = cmp.Or(c.Timeout, longTimeout)
 	l, err := ListenTLS(c)
 	if err != nil {
 		t.Fatal(err)

@@ -128,7 +128,7 @@ func dialTLS(t *testing.T, to string, c *tls.Config) error {
 		return err
 	}
 	defer conn.Close()
-	conn.SetDeadline(time.Now().Add(10 * time.Second))
+	conn.SetDeadline(time.Now().Add(patience))
 	// By TLS 1.3 a client learns with its first read that it was refused.
 	opening := preamble(forPackets)
 	if _, err = conn.Write(opening[:]); err == nil {

@@ -281,7 +281,7 @@ func closeUnderLoad(t *testing.T, a, b either, round int) {
 	go func() { wg.Wait(); close(done) }()
 	select {
 	case <-done:
-	case <-time.After(10 * time.Second):
+	case <-time.After(patience):
 		t.Fatalf("round %d: Close left calls waiting", round)
 	}
 }
@@ -305,7 +305,7 @@ func openFiles() int {
 // disappear a moment after Close.
 func wantBack(t *testing.T, what string, count func() int, want int) {
 	t.Helper()
-	deadline := time.After(5 * time.Second)
+	deadline := time.After(patience)
 	tick := time.NewTicker(time.Millisecond)
 	defer tick.Stop()
 	for {

@@ -35,6 +35,7 @@ func (r *records) String() string {
 
 // Swim nodes watch each other with fields that members of memberlist skip.
 func TestAsides(t *testing.T) {
+	t.Parallel()
 	for _, s := range settings {
 		t.Run(s.name, func(t *testing.T) {
 			t.Parallel()
@@ -88,7 +89,7 @@ func testAsides(t *testing.T, change func(*memberlist.Config), cfg interop.Confi
 		}
 	}
 	for _, n := range ours {
-		if d := n.Stats().Drops; d != (swim.Drops{}) {
+		if d := drops(n); d != (swim.Drops{}) {
 			t.Errorf("%s has dropped packets: %+v", n.Local().Name, d)
 		}
 	}

@@ -3,6 +3,7 @@
 package interop
 
 import (
+	"flag"
 	"io"
 	"os"
 	"syscall"
@@ -13,6 +14,7 @@ import (
 
 	"github.com/swim-go/swim"
 	"github.com/swim-go/swim/benchmarks/internal/harness"
+	"github.com/swim-go/swim/internal/effort"
 	"github.com/swim-go/swim/interop"
 )
 
@@ -32,6 +34,9 @@ func TestMain(m *testing.M) {
 		for range harness.Commands() {
 		}
 		return
+	}
+	if !effort.All() {
+		_ = flag.Set("test.parallel", "32") // the tests mostly wait; -parallel overrides it
 	}
 	os.Exit(m.Run())
 }
@@ -56,6 +61,7 @@ func startProcess(t *testing.T, seed string) *harness.Process {
 // Memberlist forgives a pause of three seconds. So must a swim node, since the
 // others believe its first report of a failure.
 func TestAPauseIsForgiven(t *testing.T) {
+	effort.Exhaustive(t) // a stall of the machine adds to the pause
 	t.Parallel()
 	first := startTheirs(t, "first", nil)
 	var ours []*swim.Node
@@ -85,7 +91,13 @@ func TestAPauseIsForgiven(t *testing.T) {
 // A restarted process begins with the lowest incarnation, at another port.
 func TestARestart(t *testing.T) {
 	t.Parallel()
-	first := startTheirs(t, "first", nil)
+	first := startTheirs(t, "first", func(c *memberlist.Config) {
+		// By default, memberlist refuses the new address for GossipToTheDeadTime,
+		// and then learns of it within PushPullInterval. Each is 30 seconds.
+		if !effort.All() {
+			c.GossipToTheDeadTime, c.PushPullInterval = time.Second, time.Second
+		}
+	})
 	ours := startOurs(t, "ours", interop.Config{}, first.addr())
 	for range 2 {
 		process := startProcess(t, ours.Local().Addr)

@@ -40,6 +40,7 @@ var settings = []struct {
 var key = bytes.Repeat([]byte{5}, 32)
 
 func TestSettings(t *testing.T) {
+	t.Parallel()
 	for _, s := range settings {
 		t.Run(s.name, func(t *testing.T) {
 			t.Parallel()
@@ -80,10 +81,8 @@ func testJoins(t *testing.T, one, other func(*memberlist.Config), cfg interop.Co
 	if m := ours.Members(swim.Alive); len(m) != 3 {
 		t.Errorf("ours sees %v", ours.Members())
 	}
-	if p := ours.Stats().Protocol; p.Answered == 0 {
-		t.Errorf("no probe was answered, and %d were not", p.Unanswered)
-	}
-	if d := ours.Stats().Drops; d != (swim.Drops{}) {
+	eventually(t, "a probe is answered", func() bool { return ours.Stats().Protocol.Answered > 0 })
+	if d := drops(ours); d != (swim.Drops{}) {
 		t.Errorf("ours has dropped packets: %+v", d)
 	}
 	for _, n := range []*theirs{first, second} {

@@ -9,6 +9,7 @@ import (
 	"crypto/x509"
 	"crypto/x509/pkix"
 	"net"
+	"os"
 	"testing"
 	"time"
 
@@ -17,6 +18,10 @@ import (
 
 // patience is the time for something that has to happen, on a busy machine.
 const patience = 20 * time.Second
+
+// hunting reports whether to run the checks that a stall of the machine can
+// fail. It stands in for effort.All, since this module imports nothing internal.
+func hunting() bool { return os.Getenv("SWIM_TESTS") == "all" }
 
 func must[T any](v T, err error) T {
 	if err != nil {
@@ -76,6 +81,37 @@ func listen(t *testing.T, name string, changes ...func(*Config)) *Transport {
 	}
 	t.Cleanup(func() { _ = tr.Close() })
 	return tr
+}
+
+// setTimeout changes Config.Timeout of a transport at rest. The TLS handshakes
+// that it accepts keep the earlier timeout.
+func setTimeout(t *testing.T, tr *Transport, timeout time.Duration) {
+	t.Helper()
+	await(t, "no knock reads the timeout", func() bool {
+		tr.mu.Lock()
+		defer tr.mu.Unlock()
+		if tr.knocks == 0 {
+			tr.config.Timeout = timeout
+		}
+		return tr.knocks == 0
+	})
+}
+
+// advance makes the connections of transports older by d. A lifetime that is
+// short enough to wait for could end during a stall of the machine.
+func advance(d time.Duration, transports ...*Transport) {
+	for _, tr := range transports {
+		tr.mu.Lock()
+		for _, conns := range tr.conns {
+			for _, c := range conns {
+				for _, at := range []*time.Time{&c.used, &c.sent, &c.renewAt, &c.expires} {
+					*at = at.Add(-d)
+				}
+				c.schedule(time.Now())
+			}
+		}
+		tr.mu.Unlock()
+	}
 }
 
 // kill ends a transport like a process that is killed: its peers are not told.

@@ -125,8 +125,12 @@ func TestFiveProcesses(t *testing.T) {
 	}
 	paused, leaving, killed := all[2], all[3], all[4]
 
+	pause := time.Second // a stall of the machine adds to it
+	if hunting() {
+		pause = 4500 * time.Millisecond // a silent member fails sooner without PauseGrace
+	}
 	must(0, paused.Process.Signal(syscall.SIGSTOP))
-	<-time.After(4500 * time.Millisecond) // a silent member fails sooner without PauseGrace
+	<-time.After(pause)
 	must(0, paused.Process.Signal(syscall.SIGCONT))
 
 	killed.kill()

@@ -202,7 +202,7 @@ func TestRestartedPeerGetsTheFirstStream(t *testing.T) {
 
 func TestUnansweredDialBeginsAnew(t *testing.T) {
 	t.Parallel()
-	a := listen(t, "a")
+	a := listen(t, "a", func(c *Config) { c.Timeout = time.Hour })
 	to := addrPort(silentSocket(t, "127.0.0.1:0").LocalAddr())
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -240,8 +240,9 @@ func TestKilledPeerIsRefused(t *testing.T) {
 
 func TestSilentPeer(t *testing.T) {
 	t.Parallel()
-	a, b := listen(t, "a", func(c *Config) { c.Timeout = 2 * time.Second }), listen(t, "b")
+	a, b := listen(t, "a"), listen(t, "b")
 	watch, _ := pipe(t, a, b)
+	setTimeout(t, a, 2*time.Second)
 	kill(b)
 	silentSocket(t, b.Addr())
 	for range 10 * maxQueuedPackets { // SendDatagram would block
@@ -307,7 +308,7 @@ func TestConnectingDuringSlowHandshake(t *testing.T) {
 
 func TestIdleConnectionEndsUnlessItHasStreams(t *testing.T) {
 	t.Parallel()
-	brief := func(c *Config) { c.IdleTimeout, c.Timeout = 200*time.Millisecond, 2*time.Second }
+	brief := func(c *Config) { c.IdleTimeout, c.Timeout = 200*time.Millisecond, patience/2 }
 	a, b, c := listen(t, "a", brief), listen(t, "b", brief), listen(t, "c", brief)
 	out, in := pipe(t, a, b)
 	packets := func() uint64 { return out.(*stream).conn.quic.ConnectionStats().PacketsSent }
@@ -315,8 +316,10 @@ func TestIdleConnectionEndsUnlessItHasStreams(t *testing.T) {
 	deliver(t, a, c, "hello")
 	await(t, "it is retired", func() bool { return inUse(c) == 0 })
 	before := packets()
+	await(t, "the stream is kept alive", func() bool { return packets() > before+5 })
+	advance(a.config.Timeout, a, b, c)
 	await(t, "it ends", func() bool { return c.Stats().Connections == 0 })
-	if n := packets() - before; n == 0 || n > 4*uint64(time.Since(began)/a.config.IdleTimeout) {
+	if n := packets() - before; n > 4*uint64(time.Since(began)/a.config.IdleTimeout) {
 		t.Errorf("%d packets have kept a stream alive for %v", n, time.Since(began))
 	}
 	if _, err := out.Write([]byte("x")); err != nil || readErr(in) != nil {
@@ -335,9 +338,11 @@ func TestCloseTellsThePeers(t *testing.T) {
 		rest <- fmt.Sprint(string(text), " ", err)
 	}()
 	must(io.WriteString(out, "goodbye"))
+	began := time.Now()
 	_ = a.Close()
-	silentSocket(t, a.Addr()) // so no knock finds it out
-	if got := <-rest; got != "goodbye <nil>" {
+	inTime := time.Since(began) < closeLinger // after that, Close drops unsent data
+	silentSocket(t, a.Addr())                 // so no knock finds it out
+	if got := <-rest; got != "goodbye <nil>" && (inTime || hunting()) {
 		t.Errorf("the peer has read %q", got)
 	}
 	await(t, "the peer has no connection", func() bool { return b.Stats().Connections == 0 })

@@ -142,11 +142,12 @@ func TestMaxAgeVerifiesAgain(t *testing.T) {
 	t.Parallel()
 	var resumed atomic.Bool
 	brief := func(c *Config) {
-		c.MaxAge, c.TLS.ClientSessionCache = 2*time.Second, tls.NewLRUClientSessionCache(4)
+		c.MaxAge, c.TLS.ClientSessionCache = 4*time.Minute, tls.NewLRUClientSessionCache(4)
 		c.TLS.VerifyConnection = func(s tls.ConnectionState) error { resumed.CompareAndSwap(false, s.DidResume); return nil }
 	}
 	a, b := listen(t, "a", brief), listen(t, "b", brief)
 	first, _ := pipe(t, a, b)
+	advance(a.config.MaxAge/2, a, b)
 	await(t, "it is retired", func() bool { return inUse(a) == 0 })
 	if second, _ := pipe(t, a, b); !second.(*stream).Expires().After(first.(*stream).Expires()) || resumed.Load() {
 		t.Error("the second stream has no connection with a full handshake")
@@ -154,6 +155,7 @@ func TestMaxAgeVerifiesAgain(t *testing.T) {
 	if a.SetTLS(new(tls.Config)) == nil || a.SetTLS(trusted.config("renewed")) != nil {
 		t.Error("SetTLS does not check its argument")
 	}
+	advance(a.config.MaxAge/2, a, b)
 	if err := readErr(first); isTimeout(err) {
 		t.Errorf("a stream outlives MaxAge: %v", err)
 	}
@@ -165,12 +167,18 @@ func TestMaxAgeVerifiesAgain(t *testing.T) {
 
 func TestConnectionEndsWithCertificate(t *testing.T) {
 	t.Parallel()
-	own := trusted.issue(3*time.Second, "a")
-	a, b := listen(t, "a", func(c *Config) { c.TLS.Certificates = own }), listen(t, "b")
+	const life = 2 * time.Minute
+	var skipped atomic.Int64
+	own := trusted.issue(life, "a")
+	a, b := listen(t, "a", func(c *Config) { c.TLS.Certificates = own }), listen(t, "b", func(c *Config) {
+		c.TLS.Time = func() time.Time { return time.Now().Add(time.Duration(skipped.Load())) }
+	})
 	_, in := pipe(t, a, b)
 	if end := must(x509.ParseCertificate(own[0].Certificate[0])).NotAfter; in.(*stream).Expires().After(end) {
 		t.Errorf("the stream expires at %v, after its certificate", in.(*stream).Expires())
 	}
+	skipped.Store(int64(life))
+	advance(life-1500*time.Millisecond, b) // its timer has to do the rest
 	if err := readErr(in); err != errAged {
 		t.Errorf("Read: %v, want the end of the connection", err)
 	}

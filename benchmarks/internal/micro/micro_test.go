@@ -7,6 +7,7 @@ import (
 	"errors"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/swim-go/swim/benchmarks/internal/report"
@@ -84,17 +85,16 @@ func TestExperiments(t *testing.T) {
 func TestRelays(t *testing.T) {
 	for _, kind := range []news{userBroadcasts, metadata} {
 		t.Run(kind.String(), func(t *testing.T) {
-			t.Parallel()
-			b, out := small(t)
-			if err := b.compareRelays(kind, 64, 1, time.Second); err != nil {
-				t.Fatal(err)
-			}
-			of := rowsOf(t, out, "relayed")[kind.String()+", n=64"]
-			// On a busy machine swim does less in a second, so there is no
-			// lower limit.
-			if of["swim"] <= 0 || of["memberlist"] <= 0 || of["memberlist"] > 20 {
-				t.Errorf("relayed %v", of)
-			}
+			synctest.Test(t, func(t *testing.T) {
+				b, out := small(t)
+				if err := b.compareRelays(kind, 64, 1, time.Second); err != nil {
+					t.Fatal(err)
+				}
+				of := rowsOf(t, out, "relayed")[kind.String()+", n=64"]
+				if of["swim"] <= 0 || of["memberlist"] <= 0 || of["memberlist"] > 20 {
+					t.Errorf("relayed %v", of)
+				}
+			})
 		})
 	}
 }

@@ -114,6 +114,13 @@ func advance(d time.Duration, transports ...*Transport) {
 	}
 }
 
+// drain lets a transport read the packets that are on their way to it. The last
+// packet of a killed peer would pass for the response to a single later packet.
+func drain(t *testing.T, tr *Transport) {
+	t.Helper()
+	deliver(t, listen(t, "other"), tr, "comes after them")
+}
+
 // kill ends a transport like a process that is killed: its peers are not told.
 func kill(tr *Transport) {
 	_ = tr.socket.Close()

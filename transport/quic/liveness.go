@@ -155,6 +155,24 @@ func (c *conn) ping(now time.Time) {
 	c.wakeWriter()
 }
 
+// pingUntilDone keeps a response due until ctx ends. One ping is not enough: any
+// packet passes for its response, also the last one of a process that has ended.
+func (c *conn) pingUntilDone(ctx context.Context) {
+	c.ping(time.Now())
+	var timer *time.Timer
+	timer = time.AfterFunc(c.patience(), func() {
+		c.transport.mu.Lock()
+		defer c.transport.mu.Unlock()
+		if ctx.Err() != nil || c.err != nil {
+			return
+		}
+		if now := time.Now(); c.silence(now) == 0 {
+			c.ping(now)
+		}
+		timer.Reset(c.patience())
+	})
+}
+
 // knock ends the dial and the connections of an address if its host reports that
 // the port is closed, and the peer is still silent by then. silent is called with
 // t.mu held.

@@ -185,6 +185,7 @@ func TestRestartedPeerGetsTheFirstPacket(t *testing.T) {
 	a, b := listen(t, "a"), listen(t, "b")
 	old, _ := pipe(t, a, b)
 	kill(b)
+	drain(t, a)
 	b = listen(t, "b", func(c *Config) { c.Bind = b.Addr() })
 	deliver(t, a, b, "sent once")
 	if err := readErr(old); !errors.Is(err, syscall.ECONNRESET) {
@@ -229,6 +230,7 @@ func TestKilledPeerIsRefused(t *testing.T) {
 	a, b := listen(t, "a"), listen(t, "b")
 	watch, _ := pipe(t, a, b)
 	kill(b)
+	drain(t, a)
 	write(t, a, b.Addr(), "ping")
 	if err := readErr(watch); !errors.Is(err, syscall.ECONNRESET) || errors.Is(err, net.ErrClosed) {
 		t.Errorf("Read: %v, want a reset", err)

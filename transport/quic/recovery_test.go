@@ -127,3 +127,20 @@ func TestRejectionHasLittleTextOfThePeer(t *testing.T) {
 		t.Errorf("a host without a certificate puts %d bytes into the log", len(got))
 	}
 }
+
+// The last packet of a killed process can arrive after a dial has begun.
+func TestLatePacketDoesNotHideARestart(t *testing.T) {
+	t.Parallel()
+	a, b := listen(t, "a", func(c *Config) { c.Timeout = patience }), listen(t, "b")
+	deliver(t, a, b, "hello")
+	old := currentOf(a, b.Addr())
+	kill(b)
+	b = listen(t, "b", func(c *Config) { c.Bind = b.Addr() })
+	late := time.AfterFunc(leastPatience/2, func() {
+		a.mu.Lock()
+		defer a.mu.Unlock()
+		old.received-- // the count of the connection differs, as after a packet
+	})
+	defer late.Stop()
+	pipe(t, a, b)
+}

@@ -122,7 +122,7 @@ func (c *conn) openStream(ctx context.Context) (*stream, error) {
 	defer context.AfterFunc(c.replaced, cancel)()
 	t := c.transport
 	t.mu.Lock()
-	c.ping(time.Now()) // a dead peer frees no place for a stream
+	c.pingUntilDone(ctx) // a dead peer frees no place for a stream
 	t.mu.Unlock()
 	q, err := c.quic.OpenStreamSync(ctx)
 	if err != nil {

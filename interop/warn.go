@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/swim-go/swim/internal/guest"
@@ -23,6 +24,8 @@ var (
 			"or clear memberlist's GossipVerifyIncoming")
 	errLabel = mismatch("the message does not have the label of this node",
 		"set the same Label on all members, unless the source belongs to another cluster")
+	errLabelLeft = mismatch("the message has a label, and this node expects none",
+		"let the Transport remove the label, or see the first of these warnings")
 	errOtherName = mismatch("the ping is for another name",
 		"if that member had this address before, wait until it is forgotten; otherwise correct its address")
 	errAnnouncement = mismatch("an announcement has no valid name, address, incarnation or versions",
@@ -63,7 +66,7 @@ type warnings struct {
 	ends   time.Time
 	logged map[warning]bool
 
-	anyLabel sync.Once // logs anyLabelRemedy
+	anyLabel atomic.Bool // anyLabelRemedy was logged
 }
 
 type warning struct{ event, problem string }
@@ -86,18 +89,25 @@ func (t *Transport) warn(event, from string, err error) {
 	if t.host.Warn == nil {
 		return
 	}
+	if t.cfg.LabelRemoved && errors.Is(err, errLabel) {
+		err = errLabelLeft // this node drops its own label too
+	}
 	m, known := errors.AsType[*guest.Mismatch](err)
 	switch {
-	case m == errLabel && t.cfg.LabelRemoved:
-		// The usual remedy would not help: this node drops its own label too.
-		t.warnings.anyLabel.Do(func() {
-			t.host.Warn(event, "from", from, "error", "the message has a label, and this node expects none", "remedy", anyLabelRemedy)
-		})
 	case known && t.warnings.allow(warning{event, m.Problem}):
-		t.host.Warn(event, "from", from, "error", m.Problem, "remedy", m.Remedy)
+		t.host.Warn(event, "from", from, "error", m.Problem, "remedy", t.remedy(m))
 	case !known && t.warnings.allow(warning{event: event}):
 		t.host.Warn(event, "from", from, "error", err)
 	}
+}
+
+// remedy returns the remedy for a warning. It offers anyLabelRemedy only once,
+// since that also admits other clusters.
+func (t *Transport) remedy(m *guest.Mismatch) string {
+	if m == errLabelLeft && !t.warnings.anyLabel.Swap(true) {
+		return anyLabelRemedy
+	}
+	return m.Remedy
 }
 
 // warnOfStream logs an error in the content of a stream. Streams that end early

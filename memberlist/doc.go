@@ -133,7 +133,8 @@
 //     field becomes nil.
 //
 // [Config] describes those of DeadNodeReclaimTime, ProbeInterval,
-// AwarenessMaxMultiplier and DNSConfigPath.
+// AwarenessMaxMultiplier and DNSConfigPath, and of SkipInboundLabelCheck with
+// SWIM_ANY_LABEL=on.
 //
 // [migration guide]: https://github.com/swim-go/swim/blob/main/docs/migration.md
 package memberlist

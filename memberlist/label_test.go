@@ -54,6 +54,9 @@ func TestADroppedLabelLogsTheRemedyOnce(t *testing.T) {
 				}
 				_ = b.join(a) // a stream is dropped too
 			}
+			if !log.has("dropped a stream") {
+				c.Error("later drops are not logged")
+			}
 		})
 	}
 }

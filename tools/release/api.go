@@ -31,7 +31,7 @@ func compareAPI(root, temp string) error {
 	if c.present, err = c.surfaceOf(root); err != nil {
 		return err
 	}
-	var failures []error
+	failures := []error{checkStored(root)}
 	for _, release := range releases {
 		breaks, err := c.breaksSince(release)
 		switch {
@@ -130,15 +130,26 @@ func (c comparison) breaksSince(release string) (breaks []string, err error) {
 	for _, line := range lost {
 		breaks = append(breaks, "- "+line+": removed")
 	}
-	// Tests open the stored files, which proves nothing if those were edited.
-	edited, err := repo.run("git", "diff", "--name-only", "--find-renames=100%", "--diff-filter=DM", release, "--",
-		"*testdata/stored/*", "*testdata/agent-*.json")
-	for name := range strings.Lines(edited) {
-		breaks = append(breaks, "- stored file "+strings.TrimSpace(name)+": changed")
-	}
 	fmt.Printf("%.7s: compared %d modules, %d commands and flags, %d JSON objects, and %d routes, responses and metrics\n",
 		release, len(old.modules), len(old.commands), len(old.objects), len(old.served))
-	return breaks, err
+	return breaks, nil
+}
+
+// checkStored fails if a stored file differs from the commit that added it. Tests
+// open these files, which proves nothing if they were edited. They may move.
+func checkStored(root string) error {
+	const files, configurations = "*testdata/stored/*", "*testdata/agent-*.json"
+	repo := shell{dir: root}
+	commits, err := repo.run("git", "log", "--no-show-signature", "--format=%H", "--diff-filter=A", "--", files, configurations)
+	failures := []error{err}
+	for commit := range strings.FieldsSeq(commits) {
+		edited, err := repo.run("git", "diff", "--name-only", "--find-renames=100%", "--diff-filter=DM", commit, "--", files, configurations)
+		failures = append(failures, err)
+		for name := range strings.Lines(edited) {
+			failures = append(failures, fmt.Errorf("stored file %s: changed since %.7s; restore it, and add a new file", strings.TrimSpace(name), commit))
+		}
+	}
+	return errors.Join(failures...)
 }
 
 // missing returns the lines of before that after lacks.

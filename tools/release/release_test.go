@@ -46,7 +46,6 @@ func main() {
 		os.Stderr.WriteString("  -json\n  -socket path\n")
 	}
 }`,
-	"testdata/stored/keys.txt": "key\n",
 }
 
 type repository struct {
@@ -139,6 +138,8 @@ func TestAPIMayOnlyGrow(t *testing.T) {
 
 	r.commit()
 	r.ok(writeFiles(r.root, map[string]string{".ci/baseline": r.git("rev-parse", "HEAD~", "HEAD")}))
+	r.ok(writeFiles(r.root, map[string]string{"testdata/stored/keys.txt": "key"})) // after its release
+	r.commit()
 	r.edit("swim.go", "Stop", "stop", "Added", "added")
 	r.edit("nested/nested.go", "New()", "New(int)")
 	r.edit("testdata/stored/keys.txt", "key", "other")

@@ -60,12 +60,14 @@ jobs:
           cache: false
       - name: Hunt as root, which the check of the pods needs
         run: sudo env "PATH=$PATH" .ci/hunt 2h
-      - name: Keep the inputs that the fuzzers have found
+      - name: Keep the logs, and the inputs that the fuzzers have found
         if: failure()
         uses: actions/upload-artifact@v7
         with:
-          name: fuzz-inputs
-          path: "**/testdata/fuzz/**"
+          name: hunt
+          path: |
+            /tmp/swim-hunt.*/
+            **/testdata/fuzz/**
 
   vulnerabilities:
     if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'

@@ -129,9 +129,6 @@ func TestHunt(t *testing.T) {
 			failed[seed] = true
 		}
 		t.Errorf("%-24s %5d %v", name, len(seeds), seeds[:min(len(seeds), shownSeeds)])
-		for _, seed := range seeds[:min(len(seeds), shownSeeds)] {
-			t.Logf("replay: go test ./internal/promises -run TestRandom -seed %d", seed)
-		}
 	}
 	fmt.Printf("%d of %d runs broke a promise, in %v\n", len(failed), *seedsFlag, time.Since(began).Round(time.Second))
 }
@@ -151,6 +148,7 @@ func (h *hunt) note(seed uint64, promise, how string) {
 	h.seeds[promise] = append(h.seeds[promise], seed)
 	if testing.Verbose() {
 		fmt.Println("seed", seed, promise, how)
+		fmt.Println("replay: go test ./internal/promises -run TestRandom -seed", seed)
 	}
 }
 

@@ -9,6 +9,8 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/swim-go/swim"
 	"github.com/swim-go/swim/codec"
@@ -55,10 +57,16 @@ func withTags(compression swim.Compression) func(int, *swim.Config) {
 }
 
 func TestShippedLayers(t *testing.T) {
-	if !testing.Verbose() && !effort.All() {
-		t.Skip("only -v shows the table")
+	if testing.Verbose() || effort.All() {
+		swimtest.Compare(t, 32, shipped)
 	}
-	swimtest.Compare(t, 32, shipped)
+	for name, variant := range effort.SampleByName("selector.Zoned", shipped) {
+		synctest.Test(t, func(t *testing.T) {
+			if r := swimtest.NewCluster(t, 8, variant).Measure(); max(r.Spread, r.Kill, r.Vanish) > 30*time.Second {
+				t.Errorf("%s: news is too slow: %+v", name, r)
+			}
+		})
+	}
 }
 
 // layer matches the declarations that make a codec, a selector, a disseminator

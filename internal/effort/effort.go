@@ -1,8 +1,8 @@
 // Package effort sets how much the tests do. Each level includes those before:
 //
 //	go test -short   the tests that take only a moment
-//	go test          one sample of each slower test
-//	SWIM_TESTS=ci    all cases, and the tests that wait in real time: .ci/run
+//	go test          one sample of each slower test that has several cases
+//	SWIM_TESTS=ci    all cases, and the other slow tests: .ci/run
 //	SWIM_TESTS=all   all repetitions, statistics and large sizes: .ci/hunt
 //
 // The flag -run implies SWIM_TESTS=ci: a test that is asked for runs whole.

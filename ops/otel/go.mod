@@ -2,7 +2,7 @@ module github.com/swim-go/swim/ops/otel
 
 go 1.26.0
 
-require github.com/swim-go/swim v0.0.0-20261227004022-0c8deafc8a84
+require github.com/swim-go/swim v0.0.0-20261227112912-fdda7aeed180
 
 require (
 	go.opentelemetry.io/otel v1.48.0

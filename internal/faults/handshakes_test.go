@@ -6,6 +6,7 @@ import (
 	"net"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -19,13 +20,13 @@ import (
 type busyHost struct {
 	turn chan struct{} // has room for one
 	each time.Duration
-	made int
+	made atomic.Int64
 }
 
 func (h *busyHost) shake() {
 	h.turn <- struct{}{}
 	time.Sleep(h.each)
-	h.made++
+	h.made.Add(1)
 	<-h.turn
 }
 
@@ -108,7 +109,7 @@ func TestHandshakesOnABusyHost(t *testing.T) {
 
 func startOnBusyHost(t *testing.T, each time.Duration) {
 	const size = 32
-	memory, host, pairs := transport.NewMemoryNetwork(1), &busyHost{make(chan struct{}, 1), each, 0}, new(sync.Map)
+	memory, host, pairs := transport.NewMemoryNetwork(1), &busyHost{turn: make(chan struct{}, 1), each: each}, new(sync.Map)
 	var mu sync.Mutex
 	var wrong []string
 	var nodes []*swim.Node
@@ -147,7 +148,7 @@ func startOnBusyHost(t *testing.T, each time.Duration) {
 			break
 		}
 	}
-	t.Logf("%d handshakes", host.made)
+	t.Logf("%d handshakes", host.made.Load())
 	for _, n := range nodes {
 		go n.Close()
 	}

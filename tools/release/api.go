@@ -140,13 +140,21 @@ func (c comparison) breaksSince(release string) (breaks []string, err error) {
 func checkStored(root string) error {
 	const files, configurations = "*testdata/stored/*", "*testdata/agent-*.json"
 	repo := shell{dir: root}
-	commits, err := repo.run("git", "log", "--no-show-signature", "--format=%H", "--diff-filter=A", "--", files, configurations)
+	additions := func(options ...string) (string, error) {
+		log := []string{"git", "log", "--no-show-signature", "--diff-merges=first-parent", "--diff-filter=A"}
+		return repo.run(slices.Concat(log, options, []string{"--", files, configurations})...)
+	}
+	commits, err := additions("--format=%H", "--no-patch")
 	failures := []error{err}
 	for commit := range strings.FieldsSeq(commits) {
+		added, err := additions("--format=", "--name-only", "-1", commit)
+		failures = append(failures, err)
 		edited, err := repo.run("git", "diff", "--name-only", "--find-renames=100%", "--diff-filter=DM", commit, "--", files, configurations)
 		failures = append(failures, err)
 		for name := range strings.Lines(edited) {
-			failures = append(failures, fmt.Errorf("stored file %s: changed since %.7s; restore it, and add a new file", strings.TrimSpace(name), commit))
+			if name = strings.TrimSpace(name); slices.Contains(strings.Split(added, "\n"), name) {
+				failures = append(failures, fmt.Errorf("stored file %s: changed since %.7s; restore it, and add a new file", name, commit))
+			}
 		}
 	}
 	return errors.Join(failures...)

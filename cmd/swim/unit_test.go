@@ -83,6 +83,7 @@ var systemdSince = map[string]int{
 	"PrivateTmp=yes": ancient, "CapabilityBoundingSet=": ancient, "NoNewPrivileges=yes": ancient, "WatchdogSec=": ancient,
 
 	"TimeoutStopSec=":                188,
+	"KillMode=mixed":                 209,
 	"PrivateDevices=yes":             209,
 	"SystemCallArchitectures=native": 209,
 	"SystemCallErrorNumber=EPERM":    209,

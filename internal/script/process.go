@@ -44,8 +44,12 @@ func (p *Process) Wait(limit time.Duration) bool { return await(p.done, limit) }
 // killed, such as one of another user or in a hung file system.
 func (p *Process) Stop() {
 	terminate(p.cmd.Process)
-	p.Wait(stopTime)
-	kill(p.cmd.Process) // also after its exit: a child may ignore the request
+	// The program is often a shell that dies at once, while its children clean
+	// up. Those cannot be awaited, since they are not children of the agent.
+	for end := time.Now().Add(stopTime); groupRuns(p.cmd.Process) && time.Now().Before(end); {
+		time.Sleep(stopTime / 100)
+	}
+	kill(p.cmd.Process)
 	p.Wait(stopTime)
 }
 

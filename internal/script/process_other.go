@@ -18,6 +18,8 @@ func terminate(p *os.Process) {
 	_ = exec.CommandContext(ctx, "taskkill", "/T", "/F", "/PID", strconv.Itoa(p.Pid)).Run()
 }
 
+func groupRuns(*os.Process) bool { return false }
+
 func kill(p *os.Process) { _ = p.Kill() }
 
 // readNow is not reached, since pipes have no deadlines here.

@@ -14,6 +14,9 @@ func isolate(cmd *exec.Cmd) { cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: tru
 
 func terminate(p *os.Process) { _ = syscall.Kill(-p.Pid, syscall.SIGTERM) }
 
+// groupRuns reports whether the group of p still has a process.
+func groupRuns(p *os.Process) bool { return syscall.Kill(-p.Pid, 0) != syscall.ESRCH }
+
 func kill(p *os.Process) { _ = syscall.Kill(-p.Pid, syscall.SIGKILL) }
 
 // readNow reads from a pipe without waiting. It returns 0 if the pipe is empty.

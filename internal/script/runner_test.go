@@ -347,6 +347,19 @@ func TestCloseEndsWholeGroups(t *testing.T) {
 	}
 }
 
+// SIGTERM ends the shell at once, and its child still gets its time.
+func TestWholeGroupHasTimeToEnd(t *testing.T) {
+	t.Parallel()
+	f := start(t, `broadcast=(trap "sleep 0.1; echo x >cleaned; exit" TERM; echo x >began; `+gate+`); true`)
+	f.Broadcast(ada, "c", nil)
+	f.await("began", "x")
+	f.closeTime = 0
+	began := time.Now()
+	if f.Close(); f.read("cleaned") == "" && time.Since(began) < stopTime {
+		t.Error("the child was killed early")
+	}
+}
+
 // The daemon holds all three pipes, does not read, and writes more than a pipe
 // holds after its script has ended.
 func TestDaemonSurvives(t *testing.T) {

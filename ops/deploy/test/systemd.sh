@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
 # systemd.sh [ROOT] boots systemd in a container that has our unit, and the programs
 # of this machine or of ROOT. The agent starts with all restrictions, runs a script,
-# reloads, keeps a rotated key over a restart, and is started again when it hangs.
-# This takes about a minute. For systemd 247:
+# reloads, keeps a rotated key and lets a script finish over a restart, and is started
+# again when it hangs. This takes about a minute. For systemd 247:
 #
 #   debootstrap --variant=minbase --include=systemd-sysv,dbus,iproute2,procps,openssl bullseye ROOT
 set -euo pipefail
@@ -24,7 +24,7 @@ for unit in systemd-firstboot systemd-networkd systemd-networkd-wait-online nfta
 
 CGO_ENABLED=0 go build -o "$work/bin/swim" ./cmd/swim
 cp ops/deploy/systemd/swim.service "$units/"
-echo '{"name": "ada", "handler": ["query:work=/etc/swim/work"]}' >"$root/etc/swim/agent.json"
+echo '{"name": "ada", "handler": ["query:work=/etc/swim/work", "broadcast=sleep 2; echo finished >/var/lib/swim/slow"]}' >"$root/etc/swim/agent.json"
 install -m 755 /dev/stdin "$root/etc/swim/work" <<'WORK'
 #!/bin/sh -e
 cd "$(mktemp -d)"
@@ -58,7 +58,9 @@ show '*sealed*' swim status
 show '*a script ran at ada*' swim query work
 show '*remove*' swim keys rotate
 rotated=$(swim keys status)
+show '*' swim broadcast slow x
 show '' systemctl restart swim
+show finished cat /var/lib/swim/slow
 show "$rotated" swim keys status
 
 echo; echo "a new key in /var/lib/swim/keys:"

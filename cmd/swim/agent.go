@@ -10,6 +10,7 @@ import (
 	"os"
 	"os/signal"
 	"path/filepath"
+	"runtime/debug"
 	"syscall"
 	"time"
 
@@ -20,15 +21,12 @@ import (
 	"github.com/swim-go/swim/seeds"
 )
 
-const (
-	// leaveTime is the maximum time for the departure. Leave needs up to 5
-	// seconds.
-	leaveTime = 6 * time.Second
-	// headerTime is the maximum time for the head of an HTTP request.
-	headerTime = 5 * time.Second
-	// idleTime is the maximum time between two requests of a connection.
-	idleTime = 2 * time.Minute
-)
+// leaveTime is the maximum time for the departure. Leave needs up to 5 seconds.
+const leaveTime = 6 * time.Second
+
+// gcPercent limits the garbage that busy clients leave, which would otherwise
+// double the memory of a small container. The node itself hardly allocates.
+const gcPercent = 50
 
 func agentCommand(c *call) func(context.Context, []string) error {
 	o := newOptions(c.flags)
@@ -55,6 +53,9 @@ type agent struct {
 }
 
 func runAgent(ctx context.Context, c *call, o *options) error {
+	if os.Getenv("GOGC") == "" {
+		debug.SetGCPercent(gcPercent)
+	}
 	a := &agent{options: o}
 	a.level.Set(o.logLevel)
 	log, flush := newLog(o.log, &a.level)
@@ -69,6 +70,7 @@ func runAgent(ctx context.Context, c *call, o *options) error {
 		return err
 	}
 	details := status.Options{Version: thisBuild().Version, KeyFile: o.keyFile}
+	o.reviewScripts(o)
 	o.logWarnings(a.log)
 	if o.keyFile != "" {
 		if a.keys, err = security.LoadKeyring(o.keyFile); err != nil {
@@ -106,35 +108,22 @@ func runAgent(ctx context.Context, c *call, o *options) error {
 	}
 	if page != nil {
 		a.log.Info("serving the status page", "addr", page.Addr().String())
-		a.serve(page, a.status.Handler())
+		a.servers = append(a.servers, control.Serve(context.Background(), page, o.httpHosts.guard(a.status.Handler(), a.log), a.log))
 	}
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
-	a.serve(socket, a.control(stop))
+	a.servers = append(a.servers, control.Serve(context.Background(), socket, a.control(stop), a.log))
 	a.log.Info("agent started", "name", a.node.Local().Name, "addr", a.node.Local().Addr, "socket", socket.Addr().String())
 	return a.wait(ctx, hangups)
 }
 
 // control returns the handler of the socket. It calls stop after "swim leave".
 func (a *agent) control(stop func()) http.Handler {
-	h := http.NewServeMux()
-	h.Handle("/", a.status.Control())
+	h := &control.Mux{Next: a.status.Control()}
 	a.post.addRoutes(h)
 	control.Handle(h, "POST /v1/reload", a.serveReload)
 	a.addLeave(h, stop)
 	return h
-}
-
-// serve serves l in the background.
-func (a *agent) serve(l net.Listener, h http.Handler) {
-	server := &http.Server{Handler: h, ReadHeaderTimeout: headerTime, IdleTimeout: idleTime}
-	server.ErrorLog = slog.NewLogLogger(a.log.Handler(), slog.LevelWarn)
-	a.servers = append(a.servers, server)
-	go func() {
-		if err := server.Serve(l); !errors.Is(err, http.ErrServerClosed) {
-			a.log.Error("serving HTTP failed", "addr", l.Addr().String(), "error", err)
-		}
-	}()
 }
 
 // close closes the node, and waits for the responses under way.

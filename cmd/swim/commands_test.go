@@ -114,7 +114,7 @@ func TestCommands(t *testing.T) {
 			{"query nothing", 1, `no function for this question; give its agent a -handler`},
 			{"query swim/status {} -tag role=none", 1, `no live member`},
 			{"query swim/status {} -to ada -to cora -json", 0, `^(\{"from":"(ada|cora)".*\n){2}$`},
-			{"query swim/status {} -to=", 0, `-to is empty`},
+			{"query swim/status {} -to=", exitNo, `-to is empty`},
 			{"members -name ada -name c*", 0, `^NAME.*\nada .*\ncora .*\n$`},
 			{"listen", 1, `a program with the library inside`},
 			{"broadcast news hello", 0, `^$`},

@@ -19,9 +19,8 @@ const (
 	// maxAnswered is the maximum number of queries that programs answer
 	// through the socket, by name.
 	maxAnswered = 1024
-	// maxQueryNameBytes and maxAnswerBytes are the limits of package query.
-	maxQueryNameBytes = 64
-	maxAnswerBytes    = 1023 << 10
+	// maxAnswerBytes is the limit of package query.
+	maxAnswerBytes = 1023 << 10
 )
 
 var errAnswererGone = errors.New("the program that answers this query has closed its connection to the agent")
@@ -53,12 +52,12 @@ func (d *desk) register(names []string) (*answerer, error) {
 		return nil, control.Invalid("name the queries that this program answers, as in ?name=uptime")
 	}
 	if len(d.answerers)+len(names) > maxAnswered {
-		return nil, control.Errorf(http.StatusTooManyRequests, "programs may answer up to %d queries; use fewer names", maxAnswered)
+		return nil, control.Busy("programs may answer up to %d queries; use fewer names", maxAnswered)
 	}
 	for _, name := range names {
 		switch {
-		case name == "" || len(name) > maxQueryNameBytes || !utf8.ValidString(name) || strings.HasPrefix(name, "swim/"):
-			return nil, control.Invalid("name=%q is not 1 to %d bytes of text that does not begin with swim/", name, maxQueryNameBytes)
+		case name == "" || len(name) > control.MaxQueryNameBytes || !utf8.ValidString(name) || strings.HasPrefix(name, "swim/"):
+			return nil, control.Invalid("name=%q is not 1 to %d bytes of text that does not begin with swim/", name, control.MaxQueryNameBytes)
 		case d.answerers[name] != nil:
 			return nil, control.Errorf(http.StatusConflict, "another program answers %q at this agent; end it, or choose another name", name)
 		}
@@ -145,7 +144,7 @@ func (d *desk) reply(_ context.Context, r *control.Reply) (none struct{}, err er
 	}
 	replies := d.take(r.ID)
 	if replies == nil {
-		return none, control.Errorf(http.StatusNotFound, "no question with the id %q is open: it was answered, or its time has passed", r.ID)
+		return none, control.Errorf(http.StatusNotFound, "no question with the id %.64q is open: it was answered, or its time has passed", r.ID)
 	}
 	replies <- r
 	return none, nil

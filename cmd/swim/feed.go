@@ -1,7 +1,6 @@
 package main
 
 import (
-	"net/http"
 	"slices"
 	"sync"
 
@@ -12,9 +11,11 @@ const (
 	// maxReaders is the maximum number of programs that follow broadcasts.
 	maxReaders = 64
 	// maxUnread and maxUnreadBytes limit the broadcasts that wait for each
-	// reader; a single one may be larger. Readers share the payloads.
+	// reader; a single one may be larger.
 	maxUnread      = 16384
 	maxUnreadBytes = 8 << 20
+	// maxFeedBytes is the maximum memory for the lines of all readers.
+	maxFeedBytes = 16 << 20
 	// maxGaps is the number of senders and channels whose lost broadcasts
 	// are counted apart.
 	maxGaps = 256
@@ -30,29 +31,136 @@ const (
 type feed struct {
 	maxBytes int // maxUnreadBytes, unless a test lowers it
 
-	mu      sync.Mutex
+	mu      sync.Mutex // also guards the readers and their lines
 	readers []*reader
+	bytes   int // the memory of the lines that readers hold
 }
 
-func (f *feed) publish(r *control.Received) {
+// feedLine is a broadcast or a gap, encoded once for all readers.
+type feedLine struct {
+	control.Received // without the payload
+	payloadBytes     int
+	json             []byte
+	holders          int
+}
+
+func newFeedLine(b *control.Received) *feedLine {
+	l := &feedLine{Received: *b, payloadBytes: b.Len()}
+	l.json, _ = control.Line(b) // it has only text, numbers and the present time
+	l.Payload = control.Payload{}
+	return l
+}
+
+func (l *feedLine) memory() int {
+	const fields = 256
+	return len(l.json) + fields
+}
+
+// reader has what one program has yet to read. If that is too much, the oldest
+// broadcasts become gaps.
+type reader struct {
+	channels   []string
+	more       chan struct{} // has a token after a new line
+	disconnect func()
+
+	writing *feedLine
+	gaps    []*control.Received // before all of unread
+	unread  []*feedLine
+	bytes   int // of the payloads in unread
+}
+
+func (f *feed) publish(b *control.Received) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	for _, reader := range f.readers {
+	var l *feedLine
+	for _, r := range f.readers {
 		// The channel of a missed broadcast is not known.
-		if len(reader.channels) == 0 || r.Missed > 0 || slices.Contains(reader.channels, r.Channel) {
-			reader.push(r, f.maxBytes)
+		if len(r.channels) > 0 && b.Missed == 0 && !slices.Contains(r.channels, b.Channel) {
+			continue
+		}
+		if l == nil {
+			l = newFeedLine(b)
+			f.makeRoom(l.memory())
+			f.bytes += l.memory()
+		}
+		l.holders++
+		r.unread, r.bytes = append(r.unread, l), r.bytes+l.payloadBytes
+		for len(r.unread) > maxUnread || r.bytes > f.maxBytes && len(r.unread) > 1 {
+			f.dropOldest(r)
+		}
+		select {
+		case r.more <- struct{}{}:
+		default:
 		}
 	}
 }
 
-// subscribe returns a reader of the given channels, or of all.
-func (f *feed) subscribe(channels []string) (*reader, error) {
+// makeRoom drops lines of the readers that are furthest behind, until a new line
+// fits or is the only one. A line that is half written can only be dropped with
+// its connection, so those go last.
+func (f *feed) makeRoom(bytes int) {
+	for f.bytes > 0 && f.bytes+bytes > maxFeedBytes {
+		var behind, stalled *reader
+		for _, r := range f.readers {
+			if len(r.unread) > 0 && (behind == nil || r.unread[0].At.Before(behind.unread[0].At)) {
+				behind = r
+			}
+			if r.writing != nil && (stalled == nil || r.writing.At.Before(stalled.writing.At)) {
+				stalled = r
+			}
+		}
+		if behind != nil {
+			f.dropOldest(behind)
+		} else {
+			stalled.disconnect()
+			f.endWrite(stalled)
+		}
+	}
+}
+
+func (f *feed) dropOldest(r *reader) {
+	l := r.shift()
+	r.lose(&l.Received)
+	f.release(l)
+}
+
+func (f *feed) endWrite(r *reader) {
+	if r.writing != nil {
+		f.release(r.writing)
+		r.writing = nil
+	}
+}
+
+func (f *feed) release(l *feedLine) {
+	if l.holders--; l.holders == 0 {
+		f.bytes -= l.memory()
+	}
+}
+
+// next returns the next line for r, or nil if there is none now. The previous
+// line must have been written.
+func (f *feed) next(r *reader) (line []byte) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	switch f.endWrite(r); {
+	case len(r.gaps) > 0:
+		line, r.gaps = newFeedLine(r.gaps[0]).json, r.gaps[1:]
+	case len(r.unread) > 0:
+		r.writing = r.shift()
+		line = r.writing.json
+	}
+	return line
+}
+
+// subscribe returns a reader of the given channels, or of all. disconnect makes
+// its writes fail.
+func (f *feed) subscribe(channels []string, disconnect func()) (*reader, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if len(f.readers) == maxReaders {
-		return nil, control.Errorf(http.StatusTooManyRequests, "%d programs follow the broadcasts, which is the limit; end one", maxReaders)
+		return nil, control.Busy("%d programs follow the broadcasts, which is the limit; end one", maxReaders)
 	}
-	r := &reader{channels: channels, more: make(chan struct{}, 1)}
+	r := &reader{channels: channels, more: make(chan struct{}, 1), disconnect: disconnect}
 	f.readers = append(f.readers, r)
 	return r, nil
 }
@@ -61,38 +169,17 @@ func (f *feed) unsubscribe(r *reader) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.readers = slices.DeleteFunc(f.readers, func(other *reader) bool { return other == r })
-}
-
-// reader has what one program has yet to read. If that is too much, the oldest
-// broadcasts become gaps.
-type reader struct {
-	channels []string
-	more     chan struct{} // has a token after a push
-
-	mu     sync.Mutex
-	gaps   []*control.Received // before all of unread
-	unread []*control.Received
-	bytes  int
-}
-
-func (r *reader) push(b *control.Received, maxBytes int) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	r.unread, r.bytes = append(r.unread, b), r.bytes+b.Len()
-	for len(r.unread) > maxUnread || r.bytes > maxBytes && len(r.unread) > 1 {
-		r.lose(r.shift())
-	}
-	select {
-	case r.more <- struct{}{}:
-	default:
+	f.endWrite(r)
+	for _, l := range r.unread {
+		f.release(l)
 	}
 }
 
-func (r *reader) shift() *control.Received {
-	b := r.unread[0]
+func (r *reader) shift() *feedLine {
+	l := r.unread[0]
 	r.unread[0] = nil
-	r.unread, r.bytes = r.unread[1:], r.bytes-b.Len()
-	return b
+	r.unread, r.bytes = r.unread[1:], r.bytes-l.payloadBytes
+	return l
 }
 
 // lose counts b in the gap of its sender and channel.
@@ -112,17 +199,4 @@ func (r *reader) lose(b *control.Received) {
 	} else {
 		r.gaps[i].Missed += lost.Missed
 	}
-}
-
-// next returns the next line, or nil if there is none now.
-func (r *reader) next() (line *control.Received) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	switch {
-	case len(r.gaps) > 0:
-		line, r.gaps = r.gaps[0], r.gaps[1:]
-	case len(r.unread) > 0:
-		line = r.shift()
-	}
-	return line
 }

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"encoding/json"
 	"log/slog"
 	"os"
 	"os/exec"
@@ -222,7 +221,7 @@ type hookInput struct {
 func (in *hookInput) write(events <-chan control.Change, exited, done <-chan struct{}) {
 	defer close(in.closed)
 	defer func() { _ = in.pipe.Close() }()
-	lines := json.NewEncoder(in)
+	lines := control.NewEncoder(in)
 	for {
 		select {
 		case e := <-events:

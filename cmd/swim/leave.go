@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"net/http"
 	"os"
 	"time"
 
@@ -17,7 +16,7 @@ type departed struct {
 }
 
 // addLeave serves POST /v1/leave. It calls stop, since the node cannot return.
-func (a *agent) addLeave(mux *http.ServeMux, stop func()) {
+func (a *agent) addLeave(mux *control.Mux, stop func()) {
 	control.Handle(mux, "POST /v1/leave", func(ctx context.Context, _ *struct{}) (departed, error) {
 		err := a.node.Leave(ctx)
 		if a.node.Local().State == swim.Left {

@@ -9,6 +9,8 @@ import (
 	"os/signal"
 	"syscall"
 	"time"
+
+	"github.com/swim-go/swim/internal/control"
 )
 
 // maxLogBytes is the maximum size of the lines that wait for one output.
@@ -29,13 +31,18 @@ func newLogTo(w io.Writer, format string, level slog.Leveler) (log *slog.Logger,
 	}
 	// Both handlers call Write once for each record, with a whole line.
 	queue := newWriteQueue(w, maxLogBytes, func(lost int) []byte {
-		r := slog.NewRecord(time.Now(), slog.LevelWarn, "log records were lost: standard error was blocked or failed", 0)
-		r.Add("records", lost)
-		var line bytes.Buffer
-		_ = handler(&line).Handle(context.Background(), r) // at any level: errors may be among them
+		var line bytes.Buffer // errors may be among the lost records
+		warnAtAnyLevel(handler(&line), "log records were lost: standard error was blocked or failed", "records", lost)
 		return line.Bytes()
 	})
-	return slog.New(handler(queue)), queue.close
+	return slog.New(handler(control.Escaping(queue))), queue.close
+}
+
+// warnAtAnyLevel logs a warning that -log-level does not hide.
+func warnAtAnyLevel(h slog.Handler, message string, args ...any) {
+	r := slog.NewRecord(time.Now(), slog.LevelWarn, message, 0)
+	r.Add(args...)
+	_ = h.Handle(context.Background(), r) // the log never fails
 }
 
 // nodeLog is the Logger of the node. Node.Close does not wait for its Logger,

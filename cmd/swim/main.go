@@ -16,7 +16,6 @@ package main
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"flag"
 	"fmt"
@@ -282,7 +281,7 @@ func (c *call) report(err error, problems io.Writer) int {
 	case errors.Is(err, errNo):
 		return exitNo
 	case c.json:
-		_ = json.NewEncoder(c.out).Encode(map[string]string{"error": secret.HideKeys(err.Error())})
+		_ = c.print(map[string]string{"error": secret.HideKeys(err.Error())})
 	default:
 		_, _ = fmt.Fprintln(problems, errorText(secret.HideKeys(err.Error())))
 	}

@@ -113,3 +113,17 @@ func TestOutputHasNoControlCharacters(t *testing.T) {
 		t.Errorf("%q", got)
 	}
 }
+
+func TestJSONHasNoControlCharacters(t *testing.T) {
+	const text = "\x7f\u009b\u202e"
+	out := new(output)
+	c := &call{out: out, problems: out, json: true}
+	_ = c.print(text)
+	c.warn(text)
+	c.report(usageError{text}, out)
+	log, flush := newLogTo(out, "json", nil)
+	log.Info("joined", "name", text)
+	if flush(); strings.ContainsAny(out.String(), text) || strings.Count(out.String(), `\u007f\u009b\u202e`) < 3 {
+		t.Errorf("%q", out)
+	}
+}

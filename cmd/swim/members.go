@@ -27,7 +27,7 @@ func membersCommand(c *call) func(context.Context, []string) error {
 	var filter memberFilter
 	c.flags.Func("state", "only members in these `states`, with commas between: alive, suspect, failed or left", appendTo(&filter.states))
 	filter.tags = make(pairs)
-	c.flags.Var(filter.tags, "tag", "only members with this tag, as `key=value`")
+	c.flags.Var(filter.tags, "tag", "only members with this tag, as `key=value`; key= selects the members without the tag")
 	c.flags.Var(&filter.names, "name", "only members whose name matches this `pattern`, such as 'web-*'; can be given more than once")
 	format := c.flags.String("format", "", "print each member with this Go `template`, such as '{{.Name}} {{.Addr}} {{.Tags.role}}'; or the list in a fixed form: text or json")
 	watch := c.flags.Bool("watch", false, "print the list again after each change")
@@ -35,7 +35,11 @@ func membersCommand(c *call) func(context.Context, []string) error {
 		if err := want(args, 0, 0, "members"); err != nil {
 			return err
 		}
+		c.warnOfEmpty(filter.tags)
 		for _, pattern := range filter.names {
+			if pattern == "" {
+				c.warn("-name is empty, so it matches all members; " + unset)
+			}
 			if _, err := path.Match(pattern, ""); err != nil {
 				return usageError{fmt.Sprintf("-name %s: %v", pattern, err)}
 			}
@@ -68,6 +72,15 @@ func membersCommand(c *call) func(context.Context, []string) error {
 			shown = time.Now()
 			return show()
 		})
+	}
+}
+
+// warnOfEmpty warns of each -tag of a filter that has no value.
+func (c *call) warnOfEmpty(filter pairs) {
+	for key, value := range filter {
+		if value == "" {
+			c.warn("-tag %s= is empty, so it selects the members without that tag; look for an unset variable", key)
+		}
 	}
 }
 

@@ -27,6 +27,7 @@ type options struct {
 	keyFile, snapshot, http, log, onEvent        string
 	transport, tlsCert, tlsKey, tlsCA            string
 	seeds, handlers                              list
+	httpHosts                                    hosts
 	handlerTimeout                               time.Duration
 	scripts                                      []script.Handler // the handlers, parsed
 	minMembers                                   int
@@ -56,10 +57,11 @@ func newOptions(f *flag.FlagSet) *options {
 	f.StringVar(&o.tlsCA, "tls-ca", "", "PEM `file` with the authorities of the cluster, for -transport tls")
 	f.StringVar(&o.snapshot, "snapshot", "", "`file` that keeps the known members across restarts")
 	f.StringVar(&o.http, "http", "", "`address` for the status page, health checks and metrics; nothing can be changed there")
+	f.Var(&o.httpHosts, "http-hosts", "`hosts` by which clients reach -http, as names or IP addresses with commas between; all others are refused. Default: any")
 	f.StringVar(&o.log, "log", "text", "`format` of the log: text or json")
 	f.Var((*logLevel)(&o.logLevel), "log-level", "lowest `level` in the log: debug, info, warn or error")
 	f.StringVar(&o.onEvent, "on-event", "", "`program` that reads one JSON event on each line of its standard input")
-	f.Var(&o.handlers, "handler", "`FILTER=COMMAND` runs the command for each event, broadcast or query that the filter selects; can be given more than once")
+	f.Var(&o.handlers, "handler", "`FILTER=COMMAND` runs the command for each event, broadcast or query that the filter selects; can be given more than once. Without -key-file or TLS, any user of this host can run it")
 	f.Var((*duration)(&o.handlerTimeout), "handler-timeout", "maximum `time` for one run of a handler")
 	addTunings(f, &o.tuned)
 	o.record(f)
@@ -90,6 +92,9 @@ func (o *options) config(log *slog.Logger) (swim.Config, error) {
 	}
 	if _, _, err := net.SplitHostPort(o.http); o.http != "" && err != nil {
 		return cfg, fmt.Errorf("swim: -http %q is not a host and a port; write one as 127.0.0.1:7980, or :7980 for all interfaces", secret.Hide(o.http))
+	}
+	if len(o.httpHosts) > 0 && o.http == "" {
+		o.warn("http-hosts", "a setting has no effect without -http", "set -http, or leave the flag out")
 	}
 	if o.handlerTimeout < 0 {
 		return cfg, usageError{"-handler-timeout cannot be turned off; write a long time, such as 24h"}

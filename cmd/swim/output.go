@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -59,7 +58,7 @@ func errorText(text string) string {
 func (c *call) warn(format string, args ...any) {
 	text := "swim: " + fmt.Sprintf(format, args...)
 	if c.json {
-		_ = json.NewEncoder(c.problems).Encode(map[string]string{"warning": text})
+		_ = control.NewEncoder(c.problems).Encode(map[string]string{"warning": text})
 		return
 	}
 	_, _ = fmt.Fprintln(c.problems, errorText(text))
@@ -108,7 +107,7 @@ func (c *call) whileRead(ctx context.Context) (_ context.Context, stop func()) {
 }
 
 // print prints a value as JSON.
-func (c *call) print(value any) error { return json.NewEncoder(c.out).Encode(value) }
+func (c *call) print(value any) error { return control.NewEncoder(c.out).Encode(value) }
 
 // printf prints text. Any member can announce any name, tag or answer, so
 // control characters are replaced: they could change the rest of the screen.

@@ -118,7 +118,7 @@ func queryCommand(c *call) func(context.Context, []string) error {
 	var to list
 	c.flags.Var(&to, "to", "ask only these `members`, with commas between; can be given more than once")
 	tagged := make(pairs)
-	c.flags.Var(tagged, "tag", "ask only members with this tag, as `key=value`")
+	c.flags.Var(tagged, "tag", "ask only members with this tag, as `key=value`; key= selects the members without the tag")
 	raw := c.flags.Bool("raw", false, "print the answers alone, byte for byte, and the errors at the end")
 	return func(ctx context.Context, args []string) (err error) {
 		if err := want(args, 1, 2, "query QUESTION [PAYLOAD]"); err != nil {
@@ -138,9 +138,10 @@ func queryCommand(c *call) func(context.Context, []string) error {
 				request.To = append(request.To, strings.Split(names, ",")...)
 			}
 		}
-		if len(to) > 0 && len(request.To) == 0 { // scripts may rely on that
-			c.warn("-to is empty, so all members are asked; look for an unset variable")
+		if len(to) > 0 && len(request.To) == 0 { // an earlier agent would ask all members
+			return errors.New("swim: -to is empty, so no member is asked; " + unset)
 		}
+		c.warnOfEmpty(tagged)
 		for key, value := range tagged {
 			request.Tags = append(request.Tags, key, value)
 		}

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"log/slog"
 	"net/http"
@@ -9,7 +10,6 @@ import (
 
 	"github.com/swim-go/swim"
 	"github.com/swim-go/swim/internal/control"
-	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/internal/script"
 	"github.com/swim-go/swim/query"
 )
@@ -20,6 +20,7 @@ const eventTime = time.Second
 // post carries events, broadcasts and queries between the node and the programs
 // of its host: scripts, and those on the socket.
 type post struct {
+	log     *slog.Logger
 	node    *swim.Node     // from NotifyStart on
 	queries *query.Queries // has the Delegate of the node
 	scripts *script.Runner
@@ -33,7 +34,7 @@ type post struct {
 }
 
 func newPost(log *slog.Logger, socket, onEvent string) *post {
-	p := &post{hook: newHook(onEvent, log), desk: newDesk(), sending: make(chan struct{}, 1), left: make(chan struct{}, 1)}
+	p := &post{log: log, hook: newHook(onEvent, log), desk: newDesk(), sending: make(chan struct{}, 1), left: make(chan struct{}, 1)}
 	p.feed.maxBytes = maxUnreadBytes
 	p.scripts = script.New(script.Options{Log: log, Socket: socket, Self: func() swim.Member { return p.node.Local() }})
 	p.queries = query.New(swim.DelegateFuncs{Start: p.start, Event: p.event, Broadcast: p.deliver, Missed: p.missed})
@@ -83,7 +84,7 @@ func (p *post) missed(from swim.Member, count int) {
 	p.scripts.Missed(from, count)
 }
 
-func (p *post) addRoutes(mux *http.ServeMux) {
+func (p *post) addRoutes(mux *control.Mux) {
 	control.Handle(mux, "POST /v1/broadcast", p.broadcast)
 	mux.HandleFunc("GET /v1/broadcasts", p.serveBroadcasts)
 	mux.HandleFunc("GET /v1/questions", p.serveQuestions)
@@ -124,13 +125,14 @@ func (p *post) broadcast(ctx context.Context, r *control.Broadcast) (none queued
 func (p *post) serveBroadcasts(w http.ResponseWriter, r *http.Request) {
 	channels, err := parameter(r, "channel")
 	for _, channel := range channels {
-		if protocol.CheckChannel(channel) != nil {
-			err = control.Invalid("invalid channel %q; use 1 to %d bytes of printable text", channel, protocol.MaxChannelBytes)
-		}
+		err = cmp.Or(err, control.CheckChannel(channel))
 	}
 	var reader *reader
 	if err == nil {
-		reader, err = p.feed.subscribe(channels)
+		reader, err = p.feed.subscribe(channels, func() {
+			p.log.Warn("disconnected a reader of broadcasts: too many have stopped reading", "remedy", "end the programs that do not read")
+			_ = http.NewResponseController(w).SetWriteDeadline(time.Now())
+		})
 	}
 	if err != nil {
 		control.Respond(w, nil, err)
@@ -146,8 +148,8 @@ func (p *post) serveBroadcasts(w http.ResponseWriter, r *http.Request) {
 		case <-r.Context().Done():
 			return
 		}
-		for line := reader.next(); line != nil; line = reader.next() {
-			if !out.Write(line) {
+		for line := p.feed.next(reader); line != nil; line = p.feed.next(reader) {
+			if !out.WriteLine(line) {
 				return
 			}
 		}

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"bytes"
 	"runtime"
 	"testing"
 	"time"
@@ -12,7 +13,6 @@ import (
 // Otherwise another could overtake it in one of the two steps.
 func TestBroadcastHoldsTheTokenThroughout(t *testing.T) {
 	inPair(t, func(t *testing.T, p *pair) {
-		reader, _ := p.post.feed.subscribe(nil)
 		p.post.sending <- struct{}{}
 		sent := make(chan error, 1)
 		go func() {
@@ -26,16 +26,16 @@ func TestBroadcastHoldsTheTokenThroughout(t *testing.T) {
 
 		// Stop it within the local delivery. synctest.Wait does not return
 		// while a goroutine waits for a mutex.
-		reader.mu.Lock()
+		p.post.feed.mu.Lock()
 		<-p.post.sending
-		for len(sent) == 0 && p.post.feed.mu.TryLock() {
-			p.post.feed.mu.Unlock()
+		stacks := make([]byte, 1<<20)
+		for len(sent) == 0 && !bytes.Contains(stacks[:runtime.Stack(stacks, true)], []byte("(*feed).publish")) {
 			runtime.Gosched()
 		}
 		if len(p.post.sending) == 0 {
 			t.Error("the token is free before the local delivery has ended")
 		}
-		reader.mu.Unlock()
+		p.post.feed.mu.Unlock()
 		if err := <-sent; err != nil {
 			t.Error(err)
 		}

@@ -219,24 +219,6 @@ func TestReaderThatStops(t *testing.T) {
 	})
 }
 
-// Neither tiny broadcasts nor those of many senders grow a reader without bound,
-// and each is counted.
-func TestGapsAreBounded(t *testing.T) {
-	f := &newPost(nil, "", "").feed
-	r, _ := f.subscribe(nil)
-	const lost = 3 * maxGaps
-	for i := range lost + maxUnread {
-		f.publish(&control.Received{From: fmt.Sprint(i / 2), Missed: 5 * (i % 2)})
-	}
-	lines, total := 0, 0
-	for line := r.next(); line != nil; line = r.next() {
-		lines, total = lines+1, total+max(line.Missed, 1)
-	}
-	if lines != maxUnread+maxGaps+1 || total != (lost+maxUnread)*3 {
-		t.Errorf("%d lines stand for %d broadcasts", lines, total)
-	}
-}
-
 func TestProgramAnswersThroughTheSocket(t *testing.T) {
 	inPair(t, func(t *testing.T, p *pair) {
 		next, stream := follow[control.Question](t, "/v1/questions?name=a&name=b")
@@ -297,7 +279,7 @@ func TestStreamsThatAreRefused(t *testing.T) {
 		for range maxReaders {
 			_, last = follow[control.Received](t, "/v1/broadcasts")
 		}
-		many, long := "", strings.Repeat("a", maxQueryNameBytes+1)
+		many, long := "", strings.Repeat("a", control.MaxQueryNameBytes+1)
 		for i := range maxAnswered {
 			many += fmt.Sprint("&name=", i)
 		}
@@ -327,22 +309,6 @@ func TestStreamsThatAreRefused(t *testing.T) {
 		follow[control.Received](t, "/v1/broadcasts")
 		follow[control.Question](t, "/v1/questions?name=free")
 	})
-}
-
-// With a high -payload-bytes, one broadcast can exceed what waits for a reader.
-func TestReaderGetsAnyOneBroadcast(t *testing.T) {
-	f := &newPost(nil, "", "").feed
-	r, _ := f.subscribe(nil)
-	f.publish(&control.Received{Payload: control.Payload{Base64: make([]byte, maxUnreadBytes+1)}})
-	if line := r.next(); line.Missed != 0 {
-		t.Errorf("missed: %s", line.Reason)
-	}
-	for range 3 {
-		f.publish(&control.Received{Payload: control.Payload{Base64: make([]byte, maxUnreadBytes/2)}})
-	}
-	if line := r.next(); line.Missed != 1 {
-		t.Errorf("of three halves of the limit, %d were missed", line.Missed)
-	}
 }
 
 // Indents grow with the square of the depth, so a member could fill the memory
@@ -391,21 +357,6 @@ func TestPageHasEachRoute(t *testing.T) {
 	})
 }
 
-func TestGapsAreCountedByChannel(t *testing.T) {
-	f := feed{maxBytes: 1}
-	r, _ := f.subscribe(nil)
-	for _, channel := range []string{"a", "b", "a", "c"} {
-		f.publish(&control.Received{From: "ada", Channel: channel, Payload: control.NewPayload([]byte("x"))})
-	}
-	got := ""
-	for line := r.next(); line != nil; line = r.next() {
-		got += fmt.Sprint(line.Channel, line.Missed, " ")
-	}
-	if got != "a2 b1 c0 " {
-		t.Error(got)
-	}
-}
-
 // A reply that was accepted is the answer, also if its program ends at once.
 func TestDeskKeepsAnAcceptedReply(t *testing.T) {
 	repeatable.Test(t, func(t *testing.T) {
@@ -437,9 +388,9 @@ func TestStreamsEndWithTheNode(t *testing.T) {
 		expect(t, "broadcast "+strings.Repeat("c", 65)+" x", exitNo, "channel")
 		synctest.Wait()
 		r := p.post.feed.readers[0]
-		r.mu.Lock()
-		r.unread = append(r.unread, new(control.Received)) // as if the end had overtaken its token
-		r.mu.Unlock()
+		p.post.feed.mu.Lock()
+		r.gaps = append(r.gaps, new(control.Received)) // as if the end had overtaken its token
+		p.post.feed.mu.Unlock()
 		_ = p.post.node.Close()
 		for want, stream := range []io.Closer{questions, broadcasts} {
 			defer time.AfterFunc(time.Minute, func() { _ = stream.Close() }).Stop()

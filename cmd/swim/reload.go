@@ -80,6 +80,7 @@ func (a *agent) reload() (reloaded, error) {
 		a.log.Error("the reload failed: nothing was changed", "error", secret.HideKeys(err.Error()))
 		return r, err
 	}
+	next.reviewScripts(a.options)
 	r.Restart, r.Warnings = a.needRestart(next), next.warnings
 	for _, part := range r.Applied {
 		a.log.Info("reloaded the " + part)
@@ -157,6 +158,8 @@ func (a *agent) needRestart(next *options) []string {
 
 func (o *sources) logWarnings(log *slog.Logger) {
 	for _, w := range o.warnings {
-		log.Warn(w.Problem, "flag", w.Flag, "remedy", w.Remedy)
+		if w.always || log.Enabled(context.Background(), slog.LevelWarn) {
+			warnAtAnyLevel(log.Handler(), w.Problem, "flag", w.Flag, "remedy", w.Remedy)
+		}
 	}
 }

@@ -2,7 +2,6 @@ package main
 
 import (
 	"log/slog"
-	"net/http"
 	"os"
 	"slices"
 	"strings"
@@ -36,7 +35,7 @@ func startAgent(t *testing.T, line, content string) (*agent, *output) {
 		t.Fatal(err)
 	}
 	t.Cleanup(a.post.close)
-	mux := http.NewServeMux()
+	mux := new(control.Mux)
 	control.Handle(mux, "POST /v1/reload", a.serveReload)
 	serveCommands(t, mux)
 	return a, log

@@ -25,13 +25,20 @@ type setting struct {
 // values of its flag add up.
 func (s setting) slot() string {
 	switch s.name {
-	case "seeds", "handler":
+	case "seeds", "handler", "http-hosts":
 		return ""
 	case "tag":
 		key, _, _ := strings.Cut(s.value, "=")
 		return "tag " + key
 	}
 	return s.name
+}
+
+// void reports whether s is an empty value that would turn security off. Such a
+// value is usually an unset variable, so it replaces no other value. The
+// configuration file counts, since it may name the key.
+func (s setting) void() bool {
+	return s.value == "" && slices.Contains([]string{"key-file", "tls-cert", "tls-key", "tls-ca", "config"}, s.name)
 }
 
 // sources has the origin of the options. A reload reads the file again, and
@@ -48,10 +55,18 @@ type warning struct {
 	Flag    string `json:"flag"`
 	Problem string `json:"problem"`
 	Remedy  string `json:"remedy"`
+	always  bool   // it concerns security, so no log level hides it
 }
 
 func (o *sources) warn(flag, problem, remedy string) {
-	if w := (warning{"-" + secret.Hide(flag), problem, remedy}); !slices.Contains(o.warnings, w) && len(o.warnings) < maxWarnings {
+	if w := (warning{"-" + secret.Hide(flag), problem, remedy, false}); !slices.Contains(o.warnings, w) && len(o.warnings) < maxWarnings {
+		o.warnings = append(o.warnings, w)
+	}
+}
+
+// warnAlways adds a warning that is logged at every level.
+func (o *sources) warnAlways(flag, problem, remedy string) {
+	if w := (warning{"-" + flag, problem, remedy, true}); !slices.Contains(o.warnings, w) {
 		o.warnings = append(o.warnings, w)
 	}
 }
@@ -78,7 +93,10 @@ type recorder struct {
 }
 
 func (r recorder) Set(text string) error {
-	r.to.given = append(r.to.given, setting{name: r.name, value: text})
+	s := setting{name: r.name, value: text}
+	if r.to.given = append(r.to.given, s); s.void() {
+		return nil
+	}
 	return r.value.Set(text)
 }
 
@@ -147,7 +165,7 @@ func (o *options) merge() error {
 	o.handlers = nil
 	for _, s := range o.withoutReplaced(o.filed) {
 		switch {
-		case s.name == "config" && s.value != "" && !sameFile(s.value, o.file):
+		case s.name == "config" && !sameFile(s.value, o.file):
 			o.warn(s.name, "a file cannot include another one: the field is ignored", "copy the settings of the other file, and remove the field")
 		case !won[s.name] && !won[s.slot()]:
 			if err := o.setFromFile(s); err != nil {
@@ -156,7 +174,28 @@ func (o *options) merge() error {
 		}
 	}
 	o.handlers = append(o.handlers, handlers...)
+	for _, s := range slices.Concat(o.given, o.filed) {
+		switch {
+		case !s.void():
+		case o.keyFile == "" && o.transport != "tls":
+			o.warnAlways(s.name, "-"+s.name+" is empty: nothing is encrypted with a key", unset)
+		default:
+			o.warnAlways(s.name, "an empty setting is ignored", unset)
+		}
+	}
 	return nil
+}
+
+// unset is the remedy for an empty setting.
+const unset = "look for an unset variable, or leave the flag out"
+
+// reviewScripts warns if o has scripts, and the agent that runs with the given
+// options authenticates no member. A reload can add scripts, but no key.
+func (o *options) reviewScripts(running *options) {
+	if (len(o.handlers) > 0 || running.onEvent != "") && running.keyFile == "" && running.transport != "tls" {
+		o.warnAlways("key-file", "scripts without a key: any user of this host, and any host that reaches the agent, can run its handlers",
+			"start all agents with -key-file or -transport tls")
+	}
 }
 
 func sameFile(a, b string) bool {
@@ -166,8 +205,9 @@ func sameFile(a, b string) bool {
 }
 
 // withoutReplaced returns the settings that no later one replaces, and warns of
-// the others.
+// the others. It skips void settings.
 func (o *sources) withoutReplaced(all []setting) (kept []setting) {
+	all = slices.DeleteFunc(slices.Clone(all), setting.void)
 	last := make(map[string]int)
 	for i, s := range all {
 		last[s.slot()] = i
@@ -186,10 +226,7 @@ var severalTags = regexp.MustCompile(`=.*,\s*[\w.-]+=`)
 
 // review warns if a setting is unlikely to mean what it does.
 func (o *sources) review(s setting) {
-	const unset = "look for an unset variable, or leave the flag out"
 	switch {
-	case s.name == "key-file" && s.value == "":
-		o.warn(s.name, "-key-file is empty: nothing is encrypted with a key", unset)
 	case s.name == "tag" && s.value == strings.TrimPrefix(s.slot(), "tag ")+"=":
 		o.warn(s.slot(), "a tag is empty: it is not announced", unset)
 	case strings.TrimSpace(s.value) == "", s.name == "seeds" && slices.ContainsFunc(strings.Split(s.value, ","), isEmptySeed):

@@ -83,7 +83,8 @@ func TestSettingsAreTakenAsWritten(t *testing.T) {
 		{"-seeds a", `{"seeds": "b"}`, "Seeds:[a]", ""},
 		{"-seeds a,dns:", "", "Seeds:[a ]", "-seeds a setting is empty"},
 		{"-cluster=", `{"cluster": "prod"}`, "Cluster: ", "-cluster a setting is empty"},
-		{"-key-file=", `{"key-file": "k"}`, "", "nothing is encrypted"},
+		{"-config=", "", "", "nothing is encrypted"},
+		{"-http-hosts a", "", "", "no effect without -http"},
 		{"", `{"key-file": ""}`, "", "nothing is encrypted"},
 		{"-snapshot s", `{"snapshot": false}`, "Snapshot:s ", ""},
 		{"", `{"snapshot": false}`, "Snapshot:false ", "remove the field"},
@@ -136,6 +137,11 @@ func TestSettingsAreRefused(t *testing.T) {
 		{"-seeds a;b", "", `-seeds: "a;b" looks like several seeds; put commas between them`},
 		{"-snapshot -key-file=k", "", "-snapshot has no value"},
 		{"-bind 7946", "", `-bind: "7946"`},
+		{"-http-hosts=", "", "unset variable"},
+		{"-http-hosts *.example.com", "", "is no host"},
+		{"-http-hosts http://a", "", "is no host"},
+		{"", "\n", "the file is empty"},
+		{"", "```json\n{}\n```", "Markdown"},
 		{"-http 8080", "", "127.0.0.1:7980"},
 		{"", `{"handlers": ["left=true"]}`, "did you mean handler?"},
 		{"", `{"start_join": ["a"]}`, "did you mean seeds?"},
@@ -149,6 +155,47 @@ func TestSettingsAreRefused(t *testing.T) {
 	} {
 		if _, _, err := configure(t, c.line, c.file); !strings.Contains(fmt.Sprintln(err), c.want) {
 			t.Errorf("%s %s: %v, want %s", c.line, c.file, err, c.want)
+		}
+	}
+}
+
+func TestEmptyValueReplacesNoKey(t *testing.T) {
+	t.Chdir(t.TempDir())
+	for line, file := range map[string]string{
+		"-key-file=":                    `{"key-file": "k"}`,
+		"-config=":                      `{"key-file": "k"}`,
+		"-key-file k -key-file=":        "",
+		"":                              `{"key-file": "k", "key-file": ""}`,
+		"-tls-cert= -tls-key= -tls-ca=": `{"transport": "tls", "tls-cert": "c", "tls-key": "k", "tls-ca": "a"}`,
+	} {
+		started, _, err := configure(t, line, file)
+		reloaded, errReload := started.reread()
+		if err != nil || errReload != nil {
+			t.Fatal(line, err, errReload)
+		}
+		for _, o := range []*options{started, reloaded} {
+			if log := errorLog(o); o.keyFile+o.tlsKey != "k" || !strings.Contains(log, "is ignored") {
+				t.Errorf("%s %s: the key is %q, and the log %q", line, file, o.keyFile+o.tlsKey, log)
+			}
+		}
+	}
+}
+
+// errorLog returns the warnings that -log-level error shows.
+func errorLog(o *options) string {
+	var log strings.Builder
+	o.logWarnings(slog.New(slog.NewTextHandler(&log, &slog.HandlerOptions{Level: slog.LevelError})))
+	return log.String()
+}
+
+func TestScriptsWithoutAKeyWarn(t *testing.T) {
+	for line, want := range map[string]bool{
+		"-name=": false, "-handler query=cat": true, "-on-event cat": true, "-handler left=cat -transport tcp": true,
+		"-handler query=cat -key-file k": false, "-handler query=cat -transport tls": false,
+	} {
+		o, _, _ := configure(t, line, "")
+		if o.reviewScripts(o); (errorLog(o) != "") != want {
+			t.Errorf("%s: %q", line, errorLog(o))
 		}
 	}
 }

@@ -4,7 +4,8 @@
 It follows the members, prints the broadcasts on the channel "news", and answers
 the query "reverse". docs/api.md has all requests.
 
-    swim agent -socket swim.sock &
+    swim keys generate | install -m 600 /dev/stdin keys
+    swim agent -socket swim.sock -key-file keys &
     python3 examples/python/member.py swim.sock &
     swim broadcast -socket swim.sock news hello
     swim query -socket swim.sock reverse hello

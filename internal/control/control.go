@@ -12,8 +12,8 @@ const (
 	// MaxPayloadBytes is the maximum size of a payload in a request. The limit
 	// of the node applies too.
 	MaxPayloadBytes = 2 << 20
-	// MaxRequestBytes is the maximum size of a request. JSON takes up to six
-	// bytes for one of a payload.
+	// MaxRequestBytes is the maximum size of a Broadcast or a Reply. JSON takes
+	// up to six bytes for one of a payload.
 	MaxRequestBytes = 6*MaxPayloadBytes + 1<<20
 	// MaxResponseBytes is the maximum size of a response, or of one of its
 	// lines.
@@ -73,7 +73,7 @@ type Received struct {
 type Query struct {
 	Name string `json:"name"`
 	Payload
-	To      []string      `json:"to,omitempty"`
+	To      []string      `json:"to,omitzero"`    // nil for all members
 	Tags    []string      `json:"tags,omitempty"` // pairs of key and value
 	Timeout time.Duration `json:"timeout,omitempty"`
 }

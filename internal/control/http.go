@@ -1,13 +1,12 @@
 package control
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"net/http"
+	"strconv"
 	"time"
 
 	"github.com/swim-go/swim"
@@ -32,20 +31,38 @@ func Invalid(format string, args ...any) error {
 	return Errorf(http.StatusBadRequest, format, args...)
 }
 
+// Busy returns the error for a request that exceeds a limit shared with others.
+func Busy(format string, args ...any) error {
+	return Errorf(http.StatusTooManyRequests, format, args...)
+}
+
 // Failure is the response to a request that failed.
 type Failure struct {
 	Error string `json:"error"`
 }
 
+// Line returns a value as a line of JSON that is safe to print.
+func Line(value any) ([]byte, error) {
+	line, err := json.Marshal(value)
+	return append(escape(line), '\n'), err
+}
+
 // Respond writes a value or an error as JSON.
 func Respond(w http.ResponseWriter, value any, err error) {
-	w.Header().Set("Content-Type", "application/json")
-	w.Header().Set("Cache-Control", "no-store")
+	status := http.StatusOK
 	if err != nil {
-		w.WriteHeader(statusOf(err))
-		value = Failure{err.Error()}
+		status, value = statusOf(err), Failure{err.Error()}
 	}
-	_ = json.NewEncoder(w).Encode(value) // the client has gone
+	body, err := Line(value)
+	if err != nil {
+		Respond(w, nil, Errorf(http.StatusInternalServerError, "the response cannot be encoded: %w; please report this bug", err))
+		return
+	}
+	w.Header().Set("Content-Type", "application/json")
+	w.Header().Set("Content-Length", strconv.Itoa(len(body)))
+	w.Header().Set("Cache-Control", "no-store")
+	w.WriteHeader(status)
+	_, _ = w.Write(body) // the client has gone
 }
 
 func statusOf(err error) int {
@@ -57,61 +74,71 @@ func statusOf(err error) int {
 		return http.StatusServiceUnavailable
 	case errors.Is(err, swim.ErrUnknownMember):
 		return http.StatusNotFound
+	case errors.As(err, new(*swim.SizeError)):
+		return http.StatusBadRequest
 	}
 	return http.StatusBadGateway
 }
 
-// Read returns the body of a request as it was written, or an error. An empty
-// one is an empty object.
-func Read[T any](w http.ResponseWriter, r *http.Request) (*T, error) {
-	body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, MaxRequestBytes))
-	if errors.As(err, new(*http.MaxBytesError)) {
-		return nil, Invalid("the request is too large: more than the limit of %d bytes", MaxRequestBytes)
-	}
-	request := new(T)
-	if err == nil && len(body) > 0 {
-		err = decode(body, request)
-	}
-	if err != nil {
-		return nil, Invalid("the request is not valid JSON for this path: %w", err)
-	}
-	return request, nil
+// Mux is a ServeMux whose errors are JSON.
+type Mux struct {
+	http.ServeMux
+	// Next, if it is not nil, serves the paths that the Mux lacks.
+	Next http.Handler
 }
 
-func decode(body []byte, request any) error {
-	if !isText(body) {
-		return errors.New("it has a string that is not UTF-8; send other bytes as payloadBase64")
+func (m *Mux) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	has := func(method string) bool {
+		_, pattern := m.Handler(&http.Request{Method: method, URL: r.URL})
+		return pattern != ""
 	}
-	in := json.NewDecoder(bytes.NewReader(body))
-	in.DisallowUnknownFields()
-	if err := in.Decode(request); err != nil {
-		return err
+	refuse := func(allowed string) {
+		w.Header().Set("Allow", allowed)
+		Respond(w, nil, Errorf(http.StatusMethodNotAllowed, "no route %.16s %.64s; that path takes %s", r.Method, r.URL.Path, allowed))
 	}
-	if len(bytes.TrimSpace(body[in.InputOffset():])) > 0 {
-		return errors.New("more follows its first value; send one request for each")
+	switch {
+	case has(r.Method):
+		m.ServeMux.ServeHTTP(w, r)
+	case has(http.MethodGet):
+		refuse("GET, HEAD")
+	case has(http.MethodPost):
+		refuse("POST")
+	case m.Next != nil:
+		m.Next.ServeHTTP(w, r)
+	default:
+		Respond(w, nil, Errorf(http.StatusNotFound, "no route %.16s %.64s; see docs/api.md: the status page, and the socket of "+
+			"a program with the library inside, have fewer routes than the socket of an agent", r.Method, r.URL.Path))
 	}
-	if p, ok := request.(interface{ check() error }); ok {
-		return p.check()
-	}
-	return nil
 }
 
 // Handle adds a request with one response.
-func Handle[T, R any](mux *http.ServeMux, pattern string, do func(context.Context, *T) (R, error)) {
+func Handle[T, R any](mux *Mux, pattern string, do func(context.Context, *T) (R, error)) {
+	HandleLines(mux, pattern, func(ctx context.Context, request *T, w http.ResponseWriter) error {
+		value, err := do(ctx, request)
+		Respond(w, value, err)
+		return nil
+	})
+}
+
+// HandleLines adds a request for which do either writes the response, or
+// returns an error.
+func HandleLines[T any](mux *Mux, pattern string, do func(context.Context, *T, http.ResponseWriter) error) {
 	mux.HandleFunc(pattern, func(w http.ResponseWriter, r *http.Request) {
-		request, err := Read[T](w, r)
+		memory := share{of: &bodies}
+		defer memory.release()
+		request, err := read[T](r, &memory)
+		if err == nil {
+			err = do(r.Context(), request, w)
+		}
 		if err != nil {
 			Respond(w, nil, err)
-			return
 		}
-		value, err := do(r.Context(), request)
-		Respond(w, value, err)
 	})
 }
 
 // Lines writes a response of one JSON value on each line, as they come.
 type Lines struct {
-	encoder *json.Encoder
+	w       http.ResponseWriter
 	control *http.ResponseController
 }
 
@@ -119,7 +146,7 @@ type Lines struct {
 func NewLines(w http.ResponseWriter) *Lines {
 	w.Header().Set("Content-Type", "application/x-ndjson")
 	w.Header().Set("Cache-Control", "no-store")
-	l := &Lines{json.NewEncoder(w), http.NewResponseController(w)}
+	l := &Lines{w, http.NewResponseController(w)}
 	_ = l.control.SetWriteDeadline(time.Time{}) // it lasts as long as the client listens
 	_ = l.control.Flush()
 	return l
@@ -127,5 +154,12 @@ func NewLines(w http.ResponseWriter) *Lines {
 
 // Write returns false if the client has gone.
 func (l *Lines) Write(value any) bool {
-	return l.encoder.Encode(value) == nil && l.control.Flush() == nil
+	line, err := Line(value)
+	return err == nil && l.WriteLine(line)
+}
+
+// WriteLine is Write for a result of [Line].
+func (l *Lines) WriteLine(line []byte) bool {
+	_, err := l.w.Write(line)
+	return err == nil && l.control.Flush() == nil
 }

@@ -29,7 +29,7 @@ func TestReadKeepsPayloads(t *testing.T) {
 		`{"payloads": "a"}`:                        refused,
 	} {
 		got := refused
-		r, err := Read[Broadcast](httptest.NewRecorder(), httptest.NewRequest("POST", "/", strings.NewReader(body)))
+		r, err := read[Reply](httptest.NewRequest("POST", "/", strings.NewReader(body)), &share{of: new(budget)})
 		if err == nil {
 			got = string(r.Bytes())
 		}
@@ -55,5 +55,26 @@ func TestReplaced(t *testing.T) {
 		if value, _ := json.Marshal(text); Replaced(value) != want {
 			t.Errorf("%s: want %v", value, want)
 		}
+	}
+}
+
+func TestJSONHasNoControlCharacters(t *testing.T) {
+	const text = "ü\x1b\x7f\u0085\u009b\\\u202e\u2066\u2028😀"
+	response, lines, encoded := httptest.NewRecorder(), httptest.NewRecorder(), new(strings.Builder)
+	Respond(response, text, nil)
+	NewLines(lines).Write(text)
+	_ = NewEncoder(encoded).Encode(text)
+	for _, line := range []string{response.Body.String(), lines.Body.String(), encoded.String()} {
+		var got string
+		if json.Unmarshal([]byte(line), &got) != nil || got != text || !Printable(strings.TrimSuffix(line, "\n")) {
+			t.Errorf("%q", line)
+		}
+	}
+}
+
+func TestValueThatCannotBeEncodedIsAnError(t *testing.T) {
+	w := httptest.NewRecorder()
+	if Respond(w, Member{}, nil); w.Code != 500 || !strings.HasPrefix(w.Body.String(), `{"error":`) {
+		t.Error(w.Code, w.Body)
 	}
 }

@@ -1,7 +1,6 @@
 package control
 
 import (
-	"errors"
 	"iter"
 	"strconv"
 	"unicode/utf16"
@@ -41,7 +40,7 @@ func (p Payload) Len() int {
 
 func (p Payload) check() error {
 	if p.Text != nil && p.Base64 != nil {
-		return errors.New("it has both payload and payloadBase64; leave one out")
+		return Invalid("the request has both payload and payloadBase64; leave one out")
 	}
 	return nil
 }

@@ -6,6 +6,7 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"runtime"
 	"strings"
 	"sync"
 	"syscall"
@@ -57,14 +58,14 @@ func vacate(path string) error {
 // create moves a new socket to its place when it has its mode. Before that,
 // others could open it.
 func create(path string) (*socket, error) {
-	private, err := os.MkdirTemp(filepath.Dir(path), ".swim")
+	private, err := os.MkdirTemp(filepath.Dir(path), ".")
 	if err != nil {
 		return nil, err
 	}
 	defer func() { _ = os.RemoveAll(private) }()
 	first := filepath.Join(private, "s")
 	s := &socket{path: path}
-	if s.Listener, err = net.Listen("unix", first); err != nil {
+	if s.Listener, err = listenUnix(first); err != nil {
 		return nil, err
 	}
 	if err = os.Chmod(first, 0o600); err == nil {
@@ -78,6 +79,24 @@ func create(path string) (*socket, error) {
 		return nil, err
 	}
 	return s, nil
+}
+
+// listenUnix listens at a temporary path, which may be longer than the final one.
+// Linux has a short name for any open folder.
+func listenUnix(path string) (*net.UnixListener, error) {
+	l, err := net.ListenUnix("unix", &net.UnixAddr{Name: path})
+	if errors.Is(err, syscall.EINVAL) && runtime.GOOS == "linux" {
+		var folder *os.File
+		if folder, err = os.Open(filepath.Dir(path)); err != nil {
+			return nil, err
+		}
+		defer func() { _ = folder.Close() }()
+		l, err = net.ListenUnix("unix", &net.UnixAddr{Name: fmt.Sprintf("/proc/self/fd/%d/%s", folder.Fd(), filepath.Base(path))})
+	}
+	if err == nil {
+		l.SetUnlinkOnClose(false) // by then, the name may be that of another file
+	}
+	return l, err
 }
 
 func explain(err error) error {

@@ -4,6 +4,7 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"runtime"
 	"strings"
 	"testing"
 )
@@ -88,5 +89,22 @@ func TestBadPathsLeaveNothing(t *testing.T) {
 	}
 	if left, _ := os.ReadDir("."); len(left) > 0 {
 		t.Errorf("the folder has %v", left)
+	}
+}
+
+func TestLongestPath(t *testing.T) {
+	if runtime.GOOS != "linux" {
+		t.Skip("the temporary path has to fit too")
+	}
+	t.Chdir(t.TempDir())
+	folder := strings.Repeat("f", 105)
+	_ = os.Mkdir(folder, 0o700)
+	l, err := Listen(folder + "/s")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer l.Close()
+	if _, err := Listen(folder + "/s"); err == nil || !strings.Contains(err.Error(), "another agent answers") {
+		t.Error(err)
 	}
 }

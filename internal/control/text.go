@@ -1,6 +1,10 @@
 package control
 
 import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"io"
 	"maps"
 	"slices"
 	"strconv"
@@ -21,6 +25,34 @@ func Visible(r rune) rune {
 		return unicode.ReplacementChar
 	}
 	return r
+}
+
+// NewEncoder returns an encoder whose JSON is safe to print.
+func NewEncoder(w io.Writer) *json.Encoder { return json.NewEncoder(Escaping(w)) }
+
+// Escaping returns a Writer for whole lines of JSON. It writes as \u escapes the
+// characters that [Visible] replaces and JSON allows, so no value changes.
+func Escaping(w io.Writer) io.Writer { return escaping{w} }
+
+type escaping struct{ to io.Writer }
+
+func (e escaping) Write(line []byte) (int, error) {
+	_, err := e.to.Write(escape(line))
+	return len(line), err
+}
+
+func escape(line []byte) (escaped []byte) {
+	for {
+		i := bytes.IndexFunc(line, func(r rune) bool { return r > '~' && Visible(r) != r })
+		switch {
+		case i < 0 && escaped == nil:
+			return line
+		case i < 0:
+			return append(escaped, line...)
+		}
+		r, size := utf8.DecodeRune(line[i:])
+		escaped, line = fmt.Appendf(append(escaped, line[:i]...), `\u%04x`, r), line[i+size:]
+	}
 }
 
 // Printable reports whether text is UTF-8 that prints as it is, on one line.

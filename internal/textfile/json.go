@@ -86,6 +86,10 @@ func explain(text string, err *json.SyntaxError) (at int, cause string) {
 	at = max(int(err.Offset)-1, 0)
 	before := strings.TrimRightFunc(text[:at], unicode.IsSpace)
 	switch r, _ := utf8.DecodeRuneInString(text[at:]); {
+	case strings.TrimSpace(text) == "":
+		return 0, "the file is empty; write at least {}"
+	case strings.HasPrefix(text[at:], "```"), strings.HasPrefix(text[at:], "~~~"):
+		return at, "it is a fence of Markdown; remove the fences"
 	case strings.HasSuffix(before, `\`):
 		return at, `a string has a single backslash; write \\`
 	case r == '#' || r == '/':

@@ -24,4 +24,5 @@ ENV PATH=/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin
 USER 65532:65532
 EXPOSE 7946/udp 7946/tcp 7980/tcp
 ENTRYPOINT ["swim"]
-CMD ["agent", "-preset=lan", "-http=:7980"]
+# Add the names and addresses by which other hosts reach the page.
+CMD ["agent", "-preset=lan", "-http=:7980", "-http-hosts=localhost,127.0.0.1,::1"]

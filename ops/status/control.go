@@ -3,11 +3,15 @@ package status
 import (
 	"context"
 	"errors"
+	"maps"
 	"net/http"
+	"slices"
 	"sync"
 	"time"
 
+	"github.com/swim-go/swim"
 	"github.com/swim-go/swim/internal/control"
+	"github.com/swim-go/swim/internal/node"
 	"github.com/swim-go/swim/query"
 	"github.com/swim-go/swim/tags"
 )
@@ -17,9 +21,7 @@ import (
 // operators can open, and never on a network. The command swim is its client.
 func (s *Status) Control() http.Handler {
 	mux := s.commands(s.node.SetMeta)
-	control.Handle(mux, "POST /v1/join", func(ctx context.Context, r *control.Join) (any, error) {
-		return struct{}{}, s.node.Join(ctx, r.Seeds...)
-	})
+	control.Handle(mux, "POST /v1/join", s.join)
 	control.Handle(mux, "POST /v1/leave", func(ctx context.Context, _ *struct{}) (any, error) {
 		return struct{}{}, s.node.Leave(ctx)
 	})
@@ -27,14 +29,25 @@ func (s *Status) Control() http.Handler {
 	control.Handle(mux, "POST /v1/broadcast", func(ctx context.Context, r *control.Broadcast) (any, error) {
 		return struct{}{}, s.node.Broadcast(ctx, r.Channel, r.Bytes())
 	})
-	mux.HandleFunc("POST /v1/query", s.serveQuery)
-	mux.HandleFunc("POST /v1/keys", s.serveKeys)
+	control.HandleLines(mux, "POST /v1/query", s.serveQuery)
+	control.HandleLines(mux, "POST /v1/keys", s.serveKeys)
 	return mux
+}
+
+// join blames the request if none of its seeds is an address. It tries them
+// first, since another transport may have another notation.
+func (s *Status) join(ctx context.Context, r *control.Join) (none struct{}, err error) {
+	valid := func(seed string) bool { return node.CheckSeed(seed) == nil }
+	if err = s.node.Join(ctx, r.Seeds...); errors.Is(err, swim.ErrNotJoined) &&
+		valid(s.node.Local().Addr) && !slices.ContainsFunc(r.Seeds, valid) {
+		err = &control.Error{Status: http.StatusBadRequest, Err: err}
+	}
+	return none, err
 }
 
 // commands returns the routes of both Control and Listen. setMeta changes the
 // tags.
-func (s *Status) commands(setMeta func(string) error) *http.ServeMux {
+func (s *Status) commands(setMeta func(string) error) *control.Mux {
 	mux := s.routes(func(ctx context.Context) (*Report, error) {
 		return s.ask(ctx, viewRequest{}, askTime) // a command sees the effect of the previous one
 	})
@@ -53,10 +66,13 @@ func (s *Status) commands(setMeta func(string) error) *http.ServeMux {
 			}
 			return control.TextTags(meta), nil
 		}
-		for key, value := range r.Set {
-			meta = tags.Set(meta, key, value)
+		all := tags.Decode(meta)
+		maps.Copy(all, r.Set)
+		meta = tags.Encode(all)
+		if err := setMeta(meta); err != nil {
+			return nil, err
 		}
-		return control.TextTags(meta), setMeta(meta)
+		return control.TextTags(meta), nil
 	})
 	return mux
 }
@@ -78,29 +94,20 @@ func (s *Status) serveExamine(w http.ResponseWriter, r *http.Request) {
 
 var errNoQueries = errors.New("swim: this program was started without queries; pass some to status.New")
 
-func (s *Status) serveQuery(w http.ResponseWriter, r *http.Request) {
-	request, err := control.Read[control.Query](w, r)
-	if err == nil && s.guest != nil {
-		err = control.Invalid("a cluster of memberlist has no queries")
+func (s *Status) serveQuery(ctx context.Context, request *control.Query, w http.ResponseWriter) error {
+	switch {
+	case s.guest != nil:
+		return control.Invalid("a cluster of memberlist has no queries")
+	case s.queries == nil:
+		return errNoQueries
 	}
-	if err == nil && s.queries == nil {
-		err = errNoQueries
-	}
-	if err == nil && len(request.Tags)%2 != 0 {
-		err = control.Invalid("tags needs pairs of key and value")
-	}
-	if err != nil {
-		control.Respond(w, nil, err)
-		return
-	}
-	ctx := r.Context()
 	if request.Timeout > 0 {
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithTimeout(ctx, request.Timeout)
 		defer cancel()
 	}
 	var options []query.Option
-	if len(request.To) > 0 {
+	if request.To != nil {
 		options = append(options, query.To(request.To...))
 	}
 	for i := 0; i < len(request.Tags); i += 2 {
@@ -118,7 +125,8 @@ func (s *Status) serveQuery(w http.ResponseWriter, r *http.Request) {
 			answer.Payload = control.NewPayload(a.Payload)
 		}
 		if !out.Write(answer) {
-			return
+			break
 		}
 	}
+	return nil
 }

@@ -3,7 +3,6 @@ package status
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -107,8 +106,8 @@ func (s *Status) answerGuest(question []byte) ([]byte, error) {
 	return json.Marshal(pong)
 }
 
-// ask asks a member, and reads its answer into value.
-func (g *guestStatus) ask(ctx context.Context, name string, q guestQuestion, value any) error {
+// ask asks a member, and passes its answer to read.
+func (g *guestStatus) ask(ctx context.Context, name string, q guestQuestion, read func([]byte) error) error {
 	question, err := json.Marshal(q)
 	if err != nil {
 		return err
@@ -119,7 +118,7 @@ func (g *guestStatus) ask(ctx context.Context, name string, q guestQuestion, val
 	if err != nil {
 		return err
 	}
-	return json.Unmarshal(answer, value)
+	return read(answer)
 }
 
 // pingFromGuest lets another member ping one.
@@ -130,7 +129,7 @@ func (s *Status) pingFromGuest(ctx context.Context, from, to string) (pong contr
 		}
 	}
 	q := guestQuestion{To: to, Wait: s.node.Timing().ProbeInterval + askTime}
-	if err := s.guest.ask(ctx, from, q, &pong); err != nil {
+	if err := s.guest.ask(ctx, from, q, func(answer []byte) error { return json.Unmarshal(answer, &pong) }); err != nil {
 		return pong, fmt.Errorf("swim: %s: %s", from, strings.TrimPrefix(err.Error(), "swim: "))
 	}
 	return pong, nil
@@ -151,7 +150,7 @@ func (s *Status) collectGuests(ctx context.Context, request viewRequest, wait ti
 		defer mu.Unlock()
 		r.addAnswer(name, v, err)
 	}
-	r.Protocol, r.declined = guestProtocol, make(map[string]error)
+	r.Protocol = guestProtocol
 	asked.Go(func() {
 		ctx, cancel := context.WithTimeout(ctx, wait)
 		defer cancel()
@@ -165,7 +164,7 @@ func (s *Status) collectGuests(ctx context.Context, request viewRequest, wait ti
 		asked.Go(func() {
 			defer func() { <-s.guest.asking }()
 			v := new(View)
-			note(m.Name, v, s.guest.ask(ctx, m.Name, guestQuestion{viewRequest: request, Wait: wait}, v))
+			note(m.Name, v, s.guest.ask(ctx, m.Name, guestQuestion{viewRequest: request, Wait: wait}, v.read))
 		})
 	}
 	asked.Wait()
@@ -184,20 +183,6 @@ func (s *Status) completeGuest(ctx context.Context, r *Report) {
 		}
 	}
 	s.guest.checkPorts(ctx, r)
-}
-
-func (r *Report) addAnswer(name string, v *View, err error) {
-	switch {
-	case errors.Is(err, guest.ErrMute):
-		r.Mute = append(r.Mute, name)
-	case errors.Is(err, guest.ErrBusy), errors.Is(err, guest.ErrUnknown):
-		r.Silent, r.declined[name] = append(r.Silent, name), err
-	case err != nil || !v.bounded():
-		r.Silent = append(r.Silent, name)
-	default:
-		v.Name = name // JSON changes a name that is not UTF-8
-		r.Views = append(r.Views, v)
-	}
 }
 
 // applyPings judges the members without a view by the pings of the others. A

@@ -6,6 +6,7 @@ import (
 	"path"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/swim-go/swim"
@@ -17,15 +18,17 @@ import (
 // aliveTime is the time within which the node has to react for /livez.
 const aliveTime = time.Second
 
-// Handler responds to the read-only requests in the package comment.
+// Handler responds to the read-only requests in the package comment. It serves
+// up to 256 streams of events. Your server has to limit connections and headers,
+// and to check the Host.
 func (s *Status) Handler() http.Handler {
 	prefix := strings.TrimSuffix(path.Join("/", s.options.Prefix), "/")
 	return http.StripPrefix(prefix, s.routes(s.Report))
 }
 
-func (s *Status) routes(ask func(context.Context) (*Report, error)) *http.ServeMux {
+func (s *Status) routes(ask func(context.Context) (*Report, error)) *control.Mux {
 	s.startRecording()
-	mux := http.NewServeMux()
+	mux := new(control.Mux)
 	mux.HandleFunc("GET /{$}", s.servePage)
 	mux.HandleFunc("GET /v1/cluster", func(w http.ResponseWriter, r *http.Request) {
 		report, err := ask(r.Context())
@@ -37,7 +40,15 @@ func (s *Status) routes(ask func(context.Context) (*Report, error)) *http.ServeM
 	mux.HandleFunc("GET /v1/members", func(w http.ResponseWriter, _ *http.Request) {
 		control.Respond(w, control.Peers(s.members()), nil)
 	})
-	mux.HandleFunc("GET /v1/events", s.serveEvents)
+	var streams atomic.Int32 // a program's own server may have no limit
+	mux.HandleFunc("GET /v1/events", func(w http.ResponseWriter, r *http.Request) {
+		defer streams.Add(-1)
+		if streams.Add(1) > control.MaxPerPath {
+			control.Respond(w, nil, control.Busy("%d clients follow the events, which is the limit; end one", control.MaxPerPath))
+			return
+		}
+		s.serveEvents(w, r)
+	})
 	mux.HandleFunc("GET /livez", s.serveAlive)
 	mux.HandleFunc("GET /readyz", s.serveReady)
 	mux.Handle("GET /metrics", metrics.Handler(s.node))

@@ -17,7 +17,7 @@ type history struct {
 	ended chan struct{} // closed after the last change
 
 	mu      sync.Mutex
-	changes []control.Change // the latest last
+	changes []control.Change // the latest last; readers share the elements
 	total   uint64           // the number of changes since the start
 	more    chan struct{}    // closed at the next change, or nil
 }
@@ -27,7 +27,7 @@ func (h *history) note(e *swim.Event) {
 	defer h.mu.Unlock()
 	c := control.Change{At: time.Now(), Event: *e}
 	if len(h.changes) == maxChanges {
-		h.changes = slices.Delete(h.changes, 0, 1)
+		h.changes = h.changes[1:]
 	}
 	h.changes = append(h.changes, c)
 	h.total++
@@ -46,7 +46,7 @@ func (h *history) after(seen uint64) (changes []control.Change, total uint64, mo
 		h.more = make(chan struct{})
 	}
 	n := int(min(h.total-seen, uint64(len(h.changes))))
-	return slices.Clone(h.changes[len(h.changes)-n:]), h.total, h.more
+	return h.changes[len(h.changes)-n:], h.total, h.more
 }
 
 // latest returns the events, the latest first.

@@ -172,33 +172,24 @@ func (s *Status) takeStep(r keyRequest) error {
 
 var errNoKeys = errors.New("swim: this node has no keys; start it with a key file")
 
-func (s *Status) serveKeys(w http.ResponseWriter, r *http.Request) {
-	request, err := control.Read[control.Keys](w, r)
+func (s *Status) serveKeys(ctx context.Context, request *control.Keys, w http.ResponseWriter) error {
 	switch {
-	case err != nil:
-	case s.options.Keys == nil:
-		err = errNoKeys
-	case request.Do == "reload" && s.options.KeyFile == "":
-		err = errNoKeys
+	case s.options.Keys == nil, request.Do == "reload" && s.options.KeyFile == "":
+		return errNoKeys
 	case request.Do == "reload":
 		before := s.options.Keys.Keys()
-		err = s.options.Keys.Reload(s.options.KeyFile)
+		err := s.options.Keys.Reload(s.options.KeyFile)
 		if s.logKeys("reload", s.node.Local().Name, before, err); err == nil {
 			control.NewLines(w).Write(control.KeyStep{Step: "reload", Key: s.options.Keys.Keys()[0], Members: 1})
-			return
 		}
-	case request.Do != "rotate":
-		err = control.Invalid("do=%q is not one of rotate, reload", request.Do)
+		return err
 	case s.queries == nil:
-		err = errNoQueries
-	}
-	if err != nil {
-		control.Respond(w, nil, err)
-		return
+		return errNoQueries
 	}
 	out := control.NewLines(w)
 	report := func(p control.KeyStep) { out.Write(p) }
-	if err := s.rotate(r.Context(), request.Without, report); err != nil {
+	if err := s.rotate(ctx, request.Without, report); err != nil {
 		out.Write(control.KeyStep{Error: err.Error()})
 	}
+	return nil
 }

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim"
+	"github.com/swim-go/swim/internal/guest"
 	"github.com/swim-go/swim/internal/node"
 	"github.com/swim-go/swim/query"
 )
@@ -111,7 +112,7 @@ func (s *Status) Examine(ctx context.Context, wait time.Duration) (*Report, erro
 
 // ask asks all members once.
 func (s *Status) ask(ctx context.Context, request viewRequest, wait time.Duration) (*Report, error) {
-	r := &Report{At: time.Now(), By: s.node.Local().Name, pinged: request.Ping}
+	r := &Report{At: time.Now(), By: s.node.Local().Name, pinged: request.Ping, declined: make(map[string]error)}
 	r.overTCP = s.overTCP()
 	collect := s.collect
 	if s.guest != nil {
@@ -155,19 +156,31 @@ func (s *Status) collect(ctx context.Context, request viewRequest, wait time.Dur
 		return err
 	}
 	for answer := range s.queries.Ask(ctx, viewQuestion, question, query.Relays(2)) {
-		v := &View{Timing: s.node.Timing()} // for the fields that an earlier version does not have
-		switch {
-		case answer.Err != nil && answer.From.Name == "":
-			return answer.Err
-		case errors.Is(answer.Err, query.ErrUnhandled):
-			r.Mute = append(r.Mute, answer.From.Name)
-		case answer.Err != nil || json.Unmarshal(answer.Payload, v) != nil || v.Name != answer.From.Name || !v.bounded():
-			r.Silent = append(r.Silent, answer.From.Name)
-		default:
-			r.Views = append(r.Views, v)
+		err := answer.Err
+		if err != nil && answer.From.Name == "" {
+			return err
 		}
+		v := &View{Timing: s.node.Timing()} // for the fields that an earlier version does not have
+		if err == nil && (v.read(answer.Payload) != nil || v.Name != answer.From.Name) {
+			err = errBadView
+		}
+		r.addAnswer(answer.From.Name, v, err)
 	}
 	return nil
+}
+
+func (r *Report) addAnswer(name string, v *View, err error) {
+	switch {
+	case errors.Is(err, query.ErrUnhandled), errors.Is(err, guest.ErrMute):
+		r.Mute = append(r.Mute, name)
+	case errors.Is(err, errBadView), errors.Is(err, guest.ErrBusy), errors.Is(err, guest.ErrUnknown):
+		r.Silent, r.declined[name] = append(r.Silent, name), err
+	case err != nil:
+		r.Silent = append(r.Silent, name)
+	default:
+		v.Name = name // JSON changes a name that is not UTF-8
+		r.Views = append(r.Views, v)
+	}
 }
 
 func sortMembers(members []swim.Peer) {

@@ -90,14 +90,20 @@ func findOversized(e *examination) {
 // findDeclined reports members that have responded to the question without a
 // view.
 func findDeclined(e *examination) {
-	var busy, unaware []string
+	var busy, unaware, malformed []string
 	for _, name := range e.Silent {
 		switch err := e.declined[name]; {
 		case errors.Is(err, guest.ErrBusy):
 			busy = append(busy, name)
 		case errors.Is(err, guest.ErrUnknown):
 			unaware = append(unaware, name)
+		case errors.Is(err, errBadView):
+			malformed = append(malformed, name)
 		}
+	}
+	if len(malformed) > 0 {
+		e.find("SILENT", list(malformed)+" answered with a malformed view",
+			"compare the versions of swim, and look for a program that answers the question "+viewQuestion+" itself", malformed...)
 	}
 	if len(busy) > 0 {
 		e.note("BUSY", "too many questions arrive at "+list(busy), "ask again, and let fewer nodes poll the status", busy...)

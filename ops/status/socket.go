@@ -3,6 +3,7 @@ package status
 import (
 	"context"
 	"io"
+	"log/slog"
 	"net"
 	"net/http"
 	"time"
@@ -10,12 +11,8 @@ import (
 	"github.com/swim-go/swim/internal/control"
 )
 
-const (
-	// headerTime is the maximum time for the head of a request on the socket.
-	headerTime = 5 * time.Second
-	// closeTime is the maximum time for the responses under way at Close.
-	closeTime = 100 * time.Millisecond
-)
+// closeTime is the maximum time for the responses under way at Close.
+const closeTime = 100 * time.Millisecond
 
 // Listen opens a Unix socket for the commands of swim that only read, such as
 // "swim doctor" and "swim members". It refuses those that would change the
@@ -30,12 +27,7 @@ func (s *Status) Listen(path string) (io.Closer, error) {
 		return nil, err
 	}
 	ctx, cancel := context.WithCancel(context.Background())
-	server := &http.Server{
-		Handler: s.readOnly(), ReadHeaderTimeout: headerTime,
-		BaseContext: func(net.Listener) context.Context { return ctx },
-	}
-	go func() { _ = server.Serve(l) }() // until Close
-	return &socket{l, server, cancel}, nil
+	return &socket{l, control.Serve(ctx, l, s.readOnly(), slog.New(slog.DiscardHandler)), cancel}, nil
 }
 
 type socket struct {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"runtime"
 	"slices"
@@ -177,6 +178,21 @@ func refusalTime(t swim.Timing, reason string) time.Duration {
 		interval = t.SyncInterval
 	}
 	return max(interval, 0)*5/2 + 15*time.Second
+}
+
+var errBadView = errors.New("the view is malformed")
+
+// read fills v with the answer of a member, or returns errBadView. A view that
+// cannot be encoded again, such as one with a peer without a state, would make
+// the whole report unreadable.
+func (v *View) read(answer []byte) error {
+	if json.Unmarshal(answer, v) != nil || !v.bounded() {
+		return errBadView
+	}
+	if _, err := json.Marshal(v); err != nil {
+		return errBadView
+	}
+	return nil
 }
 
 // bounded reports whether the lists are as short as in the view of a correct

@@ -119,10 +119,12 @@ func (l listener) request(ctx context.Context, route string, optional []string) 
 	}
 	defer response.Body.Close()
 	lines := []string{route + " at " + l.flag}
-	// Handlers give their errors as JSON, and the router gives its errors as text.
 	switch status, hasJSON := response.StatusCode, strings.HasPrefix(response.Header.Get("Content-Type"), "application/json"); {
-	case !hasJSON && (status == http.StatusNotFound || status == http.StatusMethodNotAllowed):
-		return nil, nil
+	case status == http.StatusNotFound || status == http.StatusMethodNotAllowed:
+		// A handler may lack a member. The routers of earlier versions respond in text.
+		if text, err := io.ReadAll(response.Body); !hasJSON || strings.Contains(string(text), "swim: no route ") {
+			return nil, err
+		}
 	case path == "/metrics":
 		text, err := io.ReadAll(response.Body)
 		return append(lines, metricNames(string(text))...), err

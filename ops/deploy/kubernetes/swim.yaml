@@ -38,7 +38,8 @@ spec:
         - name: swim
           image: example.com/swim:dev
           command: [swim]
-          args: [agent, -preset=lan, -name=$(POD), -advertise=$(IP), "-seeds=dns:swim.$(NAMESPACE).svc", -key-file=/keys/swim, -http=:7980, -log=json]
+          # The kubelet and Prometheus use the IP. Add the name of a Service or an Ingress to -http-hosts.
+          args: [agent, -preset=lan, -name=$(POD), -advertise=$(IP), "-seeds=dns:swim.$(NAMESPACE).svc", -key-file=/keys/swim, -http=:7980, "-http-hosts=$(IP),localhost,127.0.0.1", -log=json]
           env:
             - {name: POD, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
             - {name: IP, valueFrom: {fieldRef: {fieldPath: status.podIP}}}
@@ -74,4 +75,6 @@ spec:
   ingress:
     - from: [{podSelector: {matchLabels: {app: swim}}}]
       ports: [{port: 7946, protocol: UDP}, {port: 7946, protocol: TCP}]
-    - ports: [{port: 7980, protocol: TCP}]
+    # Put the namespace of your Prometheus here. The kubelet's probes need no rule.
+    - from: [{namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: monitoring}}}]
+      ports: [{port: 7980, protocol: TCP}]

@@ -1,5 +1,6 @@
-# A configuration of Prometheus for hosts whose agents have -http=:7980. The alerts
-# compare the members of one job, so give each cluster its own.
+# A configuration of Prometheus for hosts whose agents have -http=:7980, and their
+# address below in -http-hosts. The alerts compare the members of one job, so give each
+# cluster its own.
 rule_files: [swim.rules.yml]
 scrape_configs:
   - job_name: swim

@@ -23,7 +23,7 @@ dockerfile=ops/deploy/Dockerfile manifest=ops/deploy/kubernetes/swim.yaml
 instruction() { sed -n "s/^$1 //p" $dockerfile; }
 # field NAME prints a scalar of the manifest, and list NAME the words of a list.
 field() { sed -n "s/.*[ {]$1: \([^,}]*\).*/\1/p" $manifest; }
-list() { sed -n "s/^ *$1: \[\(.*\)\]$/\1/p" $manifest | tr -d '",'; }
+list() { sed -n "s/^ *$1: \[\(.*\)\]$/\1/p" $manifest | sed 's/"//g; s/, / /g'; }
 user=$(instruction USER) group=$(field fsGroup) port=$(sed -n 's/.*name: http, containerPort: \([0-9]*\).*/\1/p' $manifest)
 mapfile -t environment < <(instruction ENV)
 
@@ -85,14 +85,14 @@ enter() {
 }
 kubectl_exec() { enter "$1" && "${pod[@]}" "${@:2}"; }
 show() { echo "\$ kubectl exec swim-$1 -- ${*:2}"; eventually 60 kubectl_exec "$@"; cat "$work/last"; }
-get() { curl -fsS --noproxy '*' --max-time 5 "http://10.0.0.1$1:$port$2"; }
+get() { curl -fsS --noproxy '*' --max-time 5 "http://10.0.0.1$1:$port$2" "${@:3}"; }
 lists() { [ "$(kubectl_exec "$1" swim members -state "$2" -format '{{.Name}}' | xargs)" = "$3" ]; }
 
 ip link add pods up type bridge
 ip addr add 10.0.0.1/24 dev pods
 for i in 0 1 2; do create $i; done
 for i in 0 1 2; do
-  read -ra words < <(echo "$(list command) $(list args)" | sed "s/\$(POD)/swim-$i/; s/\$(IP)/10.0.0.1$i/; s/\$(NAMESPACE)/default/")
+  read -ra words < <(echo "$(list command) $(list args)" | sed "s/\$(POD)/swim-$i/; s/\$(IP)/10.0.0.1$i/g; s/\$(NAMESPACE)/default/")
   enter $i unshare --pid --fork # as process 1, which ignores signals without a handler
   "${pod[@]}" "${words[@]}" >"$work/swim-$i.log" 2>&1 &
   pid[$i]=$!
@@ -102,6 +102,7 @@ echo "the files of a pod: $(cd "$work/swim-0" && find . ! -type d ! -path '*/..*
 for i in 0 1 2; do
   for path in $(field path); do eventually 60 get $i "$path"; done
   eventually 60 lists $i alive "swim-0 swim-1 swim-2"
+  ! get $i /v1/members -H 'Host: foreign.example' >/dev/null 2>&1 || fail "swim-$i answers a foreign Host"
   get $i /metrics >"$work/metrics"
   grep -qx 'swim_members{state="alive"} 3' "$work/metrics" || fail "swim-$i has other metrics"
 done

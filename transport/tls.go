@@ -58,6 +58,9 @@ func (t *TLS) ReadPacketIdentity(p []byte) (n int, from, identity string, err er
 // the authority, first add the new one on all nodes, then replace all
 // certificates, then remove the old authority. After an error, nothing has
 // changed.
+//
+// c replaces the checks too: give it the ServerName and the callbacks that are
+// to stay. An empty certificate or an empty pool of authorities is an error.
 func (t *TLS) SetTLS(c *tls.Config) error {
 	if t.secure == nil {
 		return errClosed

@@ -1,11 +1,13 @@
 package transport
 
 import (
+	"cmp"
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
 	"fmt"
 	"net"
+	"slices"
 	"time"
 )
 
@@ -22,16 +24,19 @@ type TLSConfig struct {
 	// ClientAuth.
 	//
 	// The authorities are in RootCAs, and for incoming connections in
-	// ClientCAs, if that is set. GetConfigForClient may return other ones
-	// for each connection. ServerName, if set, is a name that all
+	// ClientCAs, if that is set. ServerName, if set, is a name that all
 	// certificates must have, whichever side opens the connection: without
 	// it, those of other services of the same authority are accepted.
 	// MinVersion, ClientAuth and session resumption are set for you.
 	//
 	// VerifyPeerCertificate and VerifyConnection get the verified chains of
-	// each peer, whichever side opens the connection. A result of
-	// GetConfigForClient needs its own, as in crypto/tls. Check revocation
+	// each peer, whichever side opens the connection. Check revocation
 	// there: the transport reads no lists.
+	//
+	// GetConfigForClient applies only to incoming connections, so change the
+	// authorities with [TLS.SetTLS]. Unlike in crypto/tls, its result
+	// inherits the checks that it lacks: VerifyPeerCertificate,
+	// VerifyConnection, ServerName, Time and CurvePreferences.
 	TLS *tls.Config
 	// Identity returns the name of a peer from its verified certificate, or
 	// "" if its name is not to be checked: for clusters that share one
@@ -93,6 +98,19 @@ func checkTLS(c *tls.Config) error {
 	return errors.Join(wrong...)
 }
 
+// checkRenewal rejects the values that remain if a file could not be read. They
+// would replace working credentials, and cut the node off.
+func checkRenewal(c *tls.Config) error {
+	whole := func(c tls.Certificate) bool { return len(c.Certificate) > 0 && c.PrivateKey != nil }
+	switch {
+	case c.GetCertificate == nil && !slices.ContainsFunc(c.Certificates, whole):
+		return fmt.Errorf("%w: TLS.Certificates has no certificate with a key: check the error of loading it", errConfig)
+	case authorities(c.RootCAs, c.ClientCAs).Equal(x509.NewCertPool()):
+		return fmt.Errorf("%w: TLS has an empty pool of authorities: check the result of AppendCertsFromPEM", errConfig)
+	}
+	return nil
+}
+
 // authorities returns the first pool that is not nil.
 func authorities(pools ...*x509.CertPool) *x509.CertPool {
 	for _, p := range pools {
@@ -148,16 +166,31 @@ func serverSide(c *tls.Config) *tls.Config {
 			if err := checkTLS(chosen); err != nil {
 				return nil, err
 			}
-			if chosen.ServerName == "" { // it is a rule for all connections
-				chosen = chosen.Clone()
-				chosen.ServerName = c.ServerName
-			}
-			s := serverSide(chosen)
+			s := serverSide(withChecks(chosen, c))
 			s.GetConfigForClient = nil
 			return s, nil
 		}
 	}
 	return server
+}
+
+// withChecks returns a copy of c with the checks of base that it lacks.
+func withChecks(c, base *tls.Config) *tls.Config {
+	c = c.Clone()
+	c.ServerName = cmp.Or(c.ServerName, base.ServerName)
+	if c.VerifyPeerCertificate == nil {
+		c.VerifyPeerCertificate = base.VerifyPeerCertificate
+	}
+	if c.VerifyConnection == nil {
+		c.VerifyConnection = base.VerifyConnection
+	}
+	if c.Time == nil {
+		c.Time = base.Time
+	}
+	if len(c.CurvePreferences) == 0 {
+		c.CurvePreferences = base.CurvePreferences
+	}
+	return c
 }
 
 func clientSide(c *tls.Config, conn net.Conn) *tls.Config {

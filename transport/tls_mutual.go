@@ -32,9 +32,13 @@ type MutualTLS struct {
 var errNoTLS = fmt.Errorf("%w: MutualTLS has no certificate: call SetTLS", errConfig)
 
 // SetTLS sets the configuration for all later handshakes. c means the same as
-// TLSConfig.TLS. After an error, nothing has changed.
+// TLSConfig.TLS, and replaces an earlier one as in [TLS.SetTLS]. After an error,
+// nothing has changed.
 func (m *MutualTLS) SetTLS(c *tls.Config) error {
 	s, err := newSides(c)
+	if err == nil && m.sides.Load() != nil {
+		err = checkRenewal(c)
+	}
 	if err == nil {
 		m.sides.Store(s)
 	}

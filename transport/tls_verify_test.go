@@ -136,3 +136,41 @@ func TestIntermediateEndsAConnection(t *testing.T) {
 		t.Errorf("the stream ends after %v", end.Sub(now))
 	}
 }
+
+func TestConfigForClientInheritsChecks(t *testing.T) {
+	ca, revoked := newAuthority(t), errors.New("revoked")
+	for name, c := range map[string]*tls.Config{
+		"VerifyConnection":      {VerifyConnection: func(tls.ConnectionState) error { return revoked }},
+		"VerifyPeerCertificate": {VerifyPeerCertificate: func([][]byte, [][]*x509.Certificate) error { return revoked }},
+		"ServerName":            {ServerName: "cluster"},
+		"Time":                  {Time: func() time.Time { return time.Now().Add(48 * time.Hour) }},
+		"CurvePreferences":      {CurvePreferences: []tls.CurveID{tls.CurveP384}},
+	} {
+		result, peer := ca.config("a").TLS, ca.config("b")
+		c.Certificates, c.RootCAs, peer.TLS.CurvePreferences = result.Certificates, result.RootCAs, []tls.CurveID{tls.CurveP256}
+		c.GetConfigForClient = func(*tls.ClientHelloInfo) (*tls.Config, error) { return result, nil }
+		a := listenTLS(t, TLSConfig{TLS: c})
+		_ = listenTLS(t, peer).WritePacket([]byte("x"), a.Addr())
+		eventually(t, "the handshake ends", func() bool { return a.Stats().Unverified+a.Stats().Accepted > 0 })
+		if a.Stats().Accepted > 0 {
+			t.Errorf("%s has no effect", name)
+		}
+	}
+}
+
+func TestEmptyValueReplacesNoCredentials(t *testing.T) {
+	ca := newAuthority(t)
+	a, own := listenTLS(t, ca.config("a")), []tls.Certificate{ca.member("a")}
+	for i, c := range []*tls.Config{
+		nil,
+		{},
+		{Certificates: own},
+		{Certificates: own, RootCAs: x509.NewCertPool()},
+		{Certificates: []tls.Certificate{{}}, RootCAs: ca.pool()},
+	} {
+		if err := a.SetTLS(c); !errors.Is(err, errConfig) {
+			t.Fatalf("SetTLS %d: %v", i, err)
+		}
+	}
+	openStream(t, a, listenTLS(t, ca.config("b")))
+}

@@ -36,8 +36,11 @@ type Dialer struct {
 // returns early if ctx ends, which has no effect afterwards. It follows no
 // redirects, and ignores HTTP_PROXY.
 //
-// For the statuses 502 and 503, the error wraps [syscall.ECONNREFUSED]: that is
-// how a proxy, or a server whose node has stopped, says that no node listens.
+// The error wraps [syscall.ECONNREFUSED] if no node listens: for a proxy's status
+// 502, and for the response of a closed [Listener]. The statuses 429, 500 and 503
+// count as a timeout, since a proxy at a limit sends them for a living member
+// too. Behind a proxy that sends 503 for a closed port, a crash therefore looks
+// like a pause.
 func (d Dialer) DialContext(ctx context.Context, network, addr string) (net.Conn, error) {
 	request, err := d.request(addr)
 	if err != nil {
@@ -95,17 +98,19 @@ func handshake(conn net.Conn, request *http.Request) (net.Conn, error) {
 		case status == http.StatusSwitchingProtocols && upgrades(response.Header):
 			return withBuffered(conn, r), nil
 		case status == http.StatusSwitchingProtocols || status >= http.StatusOK:
-			return nil, statusError(status)
+			return nil, statusError(response)
 		}
 	}
 }
 
 // statusError returns the error for a response that is not the upgrade.
-func statusError(status int) error {
+func statusError(response *http.Response) error {
+	status := response.StatusCode
+	if status == http.StatusBadGateway || saysStopped(response) {
+		return fmt.Errorf("status %d: no node runs behind the server: %w", status, syscall.ECONNREFUSED)
+	}
 	advice := "check that Dialer.Path leads to an upgrade.Listener"
 	switch status {
-	case http.StatusBadGateway, http.StatusServiceUnavailable:
-		return fmt.Errorf("status %d: no node runs behind the server: %w", status, syscall.ECONNREFUSED)
 	case http.StatusGatewayTimeout:
 		advice = "the member does not respond to its proxy"
 	case http.StatusUpgradeRequired:
@@ -115,9 +120,29 @@ func statusError(status int) error {
 	case http.StatusBadRequest:
 		advice = "if the server uses HTTPS, set Dialer.Dial"
 	case http.StatusTooManyRequests:
-		advice = "the server or its proxy is at a limit"
+		return limitError("status 429: the server or its proxy is at a limit")
+	case http.StatusServiceUnavailable:
+		return limitError("status 503: the proxy is at a limit, or does not reach the server")
 	case http.StatusInternalServerError:
-		advice = "a wrapper of the http.ResponseWriter needs a method Unwrap or Hijack"
+		return limitError("status 500: a wrapper of the http.ResponseWriter needs a method Unwrap or Hijack, or the proxy is at a limit")
 	}
 	return fmt.Errorf("status %d: %s", status, advice)
 }
+
+// saysStopped reports whether a response is that of a closed Listener.
+func saysStopped(r *http.Response) bool {
+	if r.StatusCode != http.StatusServiceUnavailable || !strings.HasPrefix(r.Header.Get("Content-Type"), "text/plain") {
+		return false
+	}
+	body, _ := io.ReadAll(io.LimitReader(r.Body, int64(len(stopped))))
+	return string(body) == stopped
+}
+
+// limitError is a response that says nothing about the member. It is a timeout,
+// because a node takes any other error of an accepted connection for the end of
+// a paused process.
+type limitError string
+
+func (e limitError) Error() string { return string(e) }
+func (limitError) Timeout() bool   { return true }
+func (limitError) Temporary() bool { return true }

@@ -17,6 +17,10 @@ const (
 	// Accept. After it, the connection is closed.
 	maxWait = 5 * time.Second
 
+	// stopped tells the status 503 of a closed Listener from that of a proxy.
+	// Dialers of other versions compare it.
+	stopped = "swim: the node has stopped"
+
 	switching = "HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: " + protocol + "\r\n\r\n"
 )
 
@@ -58,7 +62,7 @@ func (l *Listener) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	if l.closing.Err() != nil {
-		http.Error(w, "swim: the node has stopped", http.StatusServiceUnavailable)
+		http.Error(w, stopped, http.StatusServiceUnavailable)
 		return
 	}
 	select {

@@ -215,6 +215,21 @@ func TestResponses(t *testing.T) {
 	})
 }
 
+// A node ends the grace of a paused member at any error but a timeout.
+func TestProxyAtALimitIsNoCrash(t *testing.T) {
+	for _, response := range []string{
+		"503 Unavailable\r\n\r\n",
+		"503 Unavailable\r\nContent-Type: text/plain\r\nContent-Length: 8\r\n\r\noverflow",
+		"429 Too Many Requests\r\n\r\n",
+		"500 Internal Server Error\r\n\r\n",
+	} {
+		_, err := Dialer{Dial: responding("HTTP/1.1 "+response, make(chan *http.Request, 1))}.DialContext(t.Context(), "tcp", "10.0.0.1:80")
+		if e, ok := errors.AsType[net.Error](err); !ok || !e.Timeout() || errors.Is(err, syscall.ECONNREFUSED) {
+			t.Errorf("after %q: %v, want a timeout", response, err)
+		}
+	}
+}
+
 func TestDialer(t *testing.T) {
 	got := make(chan *http.Request, 1)
 	d := Dialer{

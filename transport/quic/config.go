@@ -30,6 +30,8 @@ type Config struct {
 	// VerifyPeerCertificate and VerifyConnection get the verified chains of
 	// each peer, whichever side opens the connection. MinVersion,
 	// ClientAuth, NextProtos and session resumption are set for you.
+	// GetConfigForClient applies only to incoming connections, and its result
+	// inherits the checks that it lacks. Change authorities with SetTLS.
 	TLS *tls.Config
 	// Identity returns the name of a peer from its verified certificate, or
 	// "" if its name is not to be checked. An error rejects the peer.

@@ -107,6 +107,10 @@ func (t *Transport) runDial(ctx context.Context, d *dial) {
 	}
 	if err != nil && t.dials[d.addr] == d && !isTimeout(err) {
 		t.noteFailure(d.addr, failure{at: time.Now(), refused: err == errPeerFull && !d.answered})
+		// Streams that wait on a silent connection have to learn of a rejection.
+		if old := t.current(d.addr); old != nil && errors.Is(err, errUnverified) && old.silence(time.Now()) > 0 && old.stalled {
+			old.giveWay()
+		}
 	}
 	t.endDial(d, err)
 }

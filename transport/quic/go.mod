@@ -4,7 +4,10 @@ go 1.26.0
 
 require github.com/swim-go/swim v0.0.0-20261227112912-fdda7aeed180
 
-require github.com/quic-go/quic-go v0.67.0
+require (
+	github.com/quic-go/quic-go v0.67.0
+	golang.org/x/net v0.64.0
+)
 
 require (
 	github.com/fatih/color v1.13.0 // indirect
@@ -15,7 +18,6 @@ require (
 	github.com/mattn/go-colorable v0.1.12 // indirect
 	github.com/mattn/go-isatty v0.0.14 // indirect
 	golang.org/x/crypto v0.60.0 // indirect
-	golang.org/x/net v0.64.0 // indirect
 	golang.org/x/sys v0.50.0 // indirect
 )
 

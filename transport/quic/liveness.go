@@ -157,6 +157,7 @@ func (c *conn) ping(now time.Time) {
 
 // pingUntilDone keeps a response due until ctx ends. One ping is not enough: any
 // packet passes for its response, also the last one of a process that has ended.
+// It also repeats the dial of a stalled connection.
 func (c *conn) pingUntilDone(ctx context.Context) {
 	c.ping(time.Now())
 	var timer *time.Timer
@@ -168,6 +169,8 @@ func (c *conn) pingUntilDone(ctx context.Context) {
 		}
 		if now := time.Now(); c.silence(now) == 0 {
 			c.ping(now)
+		} else if c.stalled {
+			c.transport.redial(c.addr)
 		}
 		timer.Reset(c.patience())
 	})
@@ -217,7 +220,7 @@ func (t *Transport) isPortClosed(addr netip.AddrPort, silent func() bool) bool {
 	for range knockTries {
 		_ = socket.SetDeadline(time.Now().Add(t.config.retryTime() / knockTries))
 		b := []byte{0}
-		if _, err = socket.Write(b); err == nil {
+		if _, err = socket.Write(b); !errors.Is(err, syscall.ECONNREFUSED) { // a failed send is a lost byte
 			_, err = socket.Read(b)
 		}
 		if !isTimeout(err) || !silent() {

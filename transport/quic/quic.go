@@ -14,7 +14,8 @@
 //
 // A packet of up to about 1,150 bytes is one datagram. A larger one uses a
 // stream, and may wait for another large one. There is no session resumption and
-// no 0-RTT.
+// no 0-RTT. A datagram that this host cannot send, for example because of its
+// firewall, counts as lost, and in Stats.Unsent.
 //
 // quic-go prints a warning if the system limits its socket buffers. Set
 // QUIC_GO_DISABLE_RECEIVE_BUFFER_WARNING=true to turn that off.
@@ -52,7 +53,7 @@ type Transport struct {
 	config   Config
 	addr     string
 	instance uint64 // tells this transport from an earlier one at its address
-	socket   *net.UDPConn
+	socket   *socket
 	endpoint *quicgo.Transport
 	settings *quicgo.Config
 
@@ -88,8 +89,8 @@ type Stats struct {
 	Refused  uint64 // handshakes, connections and streams beyond a limit
 	Rejected uint64 // connections of which one side rejected the other
 
-	Unsent uint64 // packets that found a full queue, or no connection in time
-	Unread uint64 // packets that arrived while ReadPacket was behind
+	Unsent uint64 // packets that found a full queue, no connection in time, or an error of the socket
+	Unread uint64 // packets that arrived while ReadPacket was behind, and failed reads
 }
 
 // Listen listens on c.Bind. Errors wrap transport.ErrInUse if the port is taken.
@@ -103,14 +104,14 @@ func Listen(c Config) (*Transport, error) {
 		return nil, err
 	}
 	t := &Transport{
-		config: c.withDefaults(), addr: addr, instance: rand.Uint64(), socket: socket, mutual: mutual,
+		config: c.withDefaults(), addr: addr, instance: rand.Uint64(), socket: newSocket(socket), mutual: mutual,
 		inbox: make(chan arrival, maxInboxPackets), backlog: make(chan *stream, maxBacklog),
 		conns: make(map[netip.AddrPort][]*conn), dials: make(map[netip.AddrPort]*dial),
 		failures: make(map[netip.AddrPort]failure), handshakes: make(map[netip.Prefix]int),
 	}
 	t.settings = t.config.settings()
 	t.closing, t.end = context.WithCancel(context.Background())
-	t.endpoint = &quicgo.Transport{Conn: socket, VerifySourceAddress: t.needsRetry, ConnContext: t.beginHandshake}
+	t.endpoint = &quicgo.Transport{Conn: t.socket, VerifySourceAddress: t.needsRetry, ConnContext: t.beginHandshake}
 	listener, err := t.endpoint.Listen(&tls.Config{GetConfigForClient: t.serverConfig, SessionTicketsDisabled: true}, t.settings)
 	if err != nil {
 		_ = t.Close()
@@ -201,6 +202,9 @@ func (t *Transport) Connecting(to string) bool {
 // SetTLS replaces Config.TLS for all new connections, for example to rotate
 // certificates. Open connections last for up to Config.MaxAge. After an error,
 // nothing has changed.
+//
+// c replaces the checks too: give it the ServerName and the callbacks that are
+// to stay. An empty certificate or an empty pool of authorities is an error.
 func (t *Transport) SetTLS(c *tls.Config) error {
 	if t.closed() {
 		return errClosed
@@ -219,6 +223,10 @@ func (t *Transport) Stats() Stats {
 	defer t.mu.Unlock()
 	s := t.stats
 	s.Dials = len(t.dials)
+	if t.socket != nil {
+		s.Unsent += t.socket.unsent.Load()
+		s.Unread += t.socket.unread.Load()
+	}
 	return s
 }
 

@@ -144,3 +144,14 @@ func TestLatePacketDoesNotHideARestart(t *testing.T) {
 	defer late.Stop()
 	pipe(t, a, b)
 }
+
+func TestWaitingStreamLearnsOfARejection(t *testing.T) {
+	t.Parallel()
+	a, b := listen(t, "a", func(c *Config) { c.Timeout = patience }), listen(t, "b")
+	deliver(t, a, b, "hello")
+	kill(b)
+	listen(t, "b", func(c *Config) { c.Bind, c.TLS = b.Addr(), newAuthority().config("b") })
+	if _, err := dialStream(t, a, b.Addr()); !errors.Is(err, errUnverified) {
+		t.Errorf("DialStream: %v, want a rejection", err)
+	}
+}

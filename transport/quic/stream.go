@@ -1,6 +1,7 @@
 package quic
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -30,6 +31,7 @@ func (t *Transport) DialStream(ctx context.Context, to string) (net.Conn, error)
 	}
 	ctx, cancel := context.WithTimeout(ctx, t.config.Timeout)
 	defer cancel()
+	began := time.Now()
 	t.presumeAccepted(ctx, addr)
 	// A connection may turn out to be that of an earlier process, or one that the
 	// peer has ended.
@@ -45,8 +47,8 @@ func (t *Transport) DialStream(ctx context.Context, to string) (net.Conn, error)
 		switch {
 		case t.closed():
 			return nil, errClosed
-		case ctx.Err() != nil:
-			return nil, fmt.Errorf("swim: no response from %s: %w; check that it uses QUIC too, and that UDP reaches it", addr, ctx.Err())
+		case ctx.Err() != nil, c == nil && isTimeout(err): // the dial may be older than ctx
+			return nil, fmt.Errorf("swim: no response from %s: %w; %s", addr, cmp.Or(ctx.Err(), err), t.socket.advice(addr, began))
 		case c == nil || !c.hasEnded() && c.replaced.Err() == nil || attempt == attempts:
 			return nil, fmt.Errorf("swim: dial %s: %w", addr, err)
 		}

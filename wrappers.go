@@ -1,8 +1,6 @@
 package swim
 
 import (
-	"reflect"
-
 	"github.com/swim-go/swim/internal/guest"
 	"github.com/swim-go/swim/internal/node"
 	"github.com/swim-go/swim/internal/unwrap"
@@ -10,8 +8,8 @@ import (
 )
 
 // A wrapper hides the optional methods of the layer in it. It inherits those
-// that state a fact, and Start warns of all others. An error would break
-// programs that run.
+// that state a fact, and the names in certificates. Start warns of all others.
+// An error would break programs that run.
 
 // The optional methods without a public interface.
 type (
@@ -36,19 +34,21 @@ func (c *Config) hidden(t Transport) (all []node.Hidden) {
 			all = append(all, node.Hidden{Layer: layer, Method: method, Effect: effect, Remedy: remedy})
 		}
 	}
+	traced := node.TracesNames(t)
 	if !node.IsGuest(t) { // its sockets are no wrapped layer
-		note(hides[IdentifyingTransport](t), "Transport", "ReadPacketIdentity",
-			"a member can use the name of another one: only streams with a method PeerIdentity are checked", passOn)
+		nameless := hides[IdentifyingTransport](t) && !traced
+		note(nameless, "Transport", "ReadPacketIdentity",
+			"a member may be able to use the name of another one in packets", passOn)
 		note(hides[StreamTransport](t), "Transport", "DialStream",
 			"a crash takes seconds to detect, and payloads have to fit into a packet", passOn)
 		note(loses[ConnectingTransport](t), "Transport", "Connecting", "the restart of a proxy can fail a living member", sayWrapped)
 		_, hasPorts := unwrap.FindOfPackets[anyPorter](t)
 		note(!hasPorts && unwrap.Holds[anyPorter](t), "Transport", "FromAnyPort", "members can get the rate limits of unknown sources",
 			"give the wrapper a method FromAnyPort() bool that is true if its packets are those of the layer in it")
-		note(!hides[IdentifyingTransport](t) && loses[rejecter](t), "Transport", "OnRejection", "rejected credentials are not logged", sayWrapped)
+		note(!nameless && loses[rejecter](t), "Transport", "OnRejection", "rejected credentials are not logged", sayWrapped)
 		note(loses[guest.Transport](t), "Transport", "Meet", "the node cannot join a cluster of memberlist", sayWrapped)
 	}
-	note(bypassesReadPacket(t), "Transport", "ReadPacket", "it is never called, since an embedded type has ReadPacketIdentity",
+	note(node.OverridesReadPacket(t) && !traced, "Transport", "ReadPacket", "it is never called, since an embedded type has ReadPacketIdentity",
 		"give the wrapper a method ReadPacketIdentity too")
 	note(hides[stager](c.Sealer), "Sealer", "Plain", "stages have no effect, and only sealed packets pass", passOn)
 	note(hides[StateDelegate](c.Delegate), "Delegate", "LocalState", "no state is exchanged", passOn)
@@ -76,21 +76,6 @@ func hides[T, L any](layer L) bool {
 func loses[T, L any](layer L) bool {
 	_, inherits := unwrap.Find[T](layer)
 	return !inherits && unwrap.Holds[T](layer)
-}
-
-// bypassesReadPacket reports whether the node would read packets past a wrapper
-// that has a ReadPacket of its own.
-func bypassesReadPacket(t Transport) bool {
-	for l := range unwrap.Chain(t) {
-		_, identifies := l.(IdentifyingTransport)
-		switch {
-		case !identifies, unwrap.Declares(l, func(t reflect.Type) (reflect.Method, bool) { return t.MethodByName("ReadPacketIdentity") }):
-			return false
-		case unwrap.Declares(l, func(t reflect.Type) (reflect.Method, bool) { return t.MethodByName("ReadPacket") }):
-			return true
-		}
-	}
-	return false
 }
 
 // neighbours reports whether probes and news go to the neighbour on the ring.

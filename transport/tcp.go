@@ -86,6 +86,9 @@ func (t *TCP) read(p []byte) (n int, from, identity string, err error) {
 	case a := <-t.packets:
 		n, from, identity = copy(p, a.data), a.from, a.identity
 		t.room.Put(a)
+		if t.secure != nil {
+			t.secure.ledger.NotePacket(p[:n], from, identity)
+		}
 		return n, from, identity, nil
 	case <-t.closing.Done():
 		return 0, "", "", t.closedError()
@@ -147,6 +150,9 @@ func (t *TCP) close(reason error) {
 	// This comes first, so that calls which end because of the rest see the
 	// reason.
 	t.end(reason)
+	if t.secure != nil {
+		t.secure.ledger.Close()
+	}
 	t.closeListener()
 }
 

@@ -36,7 +36,7 @@ func (t *TCP) AcceptStream() (net.Conn, error) {
 		select {
 		case s := <-t.streams:
 			if t.pool.leaveLobby(s.newcomer) {
-				return s.Conn, nil
+				return t.secure.noted(s.Conn), nil
 			}
 		case err := <-t.acceptErrors:
 			return nil, err

@@ -48,7 +48,7 @@ func (t *TCP) DialStream(ctx context.Context, to string) (net.Conn, error) {
 	}
 	if err == nil && !t.closed() {
 		t.pool.reached(addr)
-		return c.stream(), nil
+		return t.secure.noted(c.stream()), nil
 	}
 	if c != nil {
 		_ = c.raw.Close()

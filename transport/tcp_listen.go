@@ -24,6 +24,7 @@ func ListenTCP(c TCPConfig) (*TCP, error) {
 	if err := t.listen(c); err != nil {
 		return nil, err
 	}
+	go t.accept()
 	return t, nil
 }
 
@@ -48,7 +49,6 @@ func (t *TCP) listen(c TCPConfig) error {
 		t.acceptErrors = make(chan error)
 		t.closeListener = sync.OnceFunc(func() { closeInTime(l) })
 	}
-	go t.accept()
 	return nil
 }
 

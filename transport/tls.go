@@ -9,6 +9,8 @@ import (
 	"net"
 	"sync/atomic"
 	"time"
+
+	"github.com/swim-go/swim/internal/ledger"
 )
 
 // TLS is a [TCP] over TLS 1.3, in which both sides need a certificate of the
@@ -19,7 +21,7 @@ import (
 // go to addresses, which certificates rarely have. Instead, a TLS reports the
 // name of each peer: ReadPacketIdentity returns that of a sender, and streams
 // have a method PeerIdentity() string. A node rejects members that use another
-// name.
+// name, also behind a wrapper of the transport.
 //
 // Sessions are not resumed, so each connection checks the current certificates.
 // Receiving a packet allocates once, in crypto/tls.
@@ -44,6 +46,8 @@ func ListenTLS(c TLSConfig) (*TLS, error) {
 	if err := t.listen(c.TCPConfig); err != nil {
 		return nil, err
 	}
+	k.ledger = ledger.Open(t, t.Addr())
+	go t.accept()
 	return t, nil
 }
 
@@ -84,6 +88,7 @@ var errAged = fmt.Errorf("%w: the connection has reached its age", errIdle)
 type credentials struct {
 	MutualTLS
 	maxAge   time.Duration
+	ledger   *ledger.Ledger
 	rejected atomic.Pointer[func(peer string, err error)]
 }
 
@@ -95,6 +100,14 @@ func (k *credentials) report(peer string, err error) {
 	if f := k.rejected.Load(); f != nil && *f != nil {
 		(*f)(peer, err)
 	}
+}
+
+// noted puts a stream into the ledger, and returns it. k is nil without TLS.
+func (k *credentials) noted(stream net.Conn) net.Conn {
+	if s, ok := stream.(*tlsStream); ok {
+		k.ledger.NoteStream(fmt.Sprint(s.RemoteAddr()), s.PeerIdentity())
+	}
+	return stream
 }
 
 func (k *credentials) dial(ctx context.Context, raw net.Conn) (*carrier, error) {

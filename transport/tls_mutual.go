@@ -8,6 +8,8 @@ import (
 	"net"
 	"sync/atomic"
 	"time"
+
+	"github.com/swim-go/swim/internal/ledger"
 )
 
 // MutualTLS verifies peers by the rules of [TLS], for a transport of your own.
@@ -22,6 +24,7 @@ import (
 //     of its streams.
 //   - [ExplainHandshake] with each error, and the function of OnRejection with
 //     each rejection.
+//   - [TrackIdentities], so that names are also checked behind wrappers.
 type MutualTLS struct {
 	// Identity means the same as in [TLSConfig]. Set it before the first use.
 	Identity func(*x509.Certificate) (string, error)
@@ -101,6 +104,16 @@ func ExplainHandshake(err error) (rejection bool, explained error) {
 		err = unverified(err)
 	}
 	return isRejection(err), err
+}
+
+// TrackIdentities lets a node check the names that a transport of your own has
+// verified, even if a wrapper hides ReadPacketIdentity or PeerIdentity. Call it
+// once when t listens; t should be a pointer. Then call packet before each
+// packet is returned, stream with the RemoteAddr of each stream that is dialed
+// or accepted, and stop in Close. All three can be called concurrently.
+func TrackIdentities(t interface{ Addr() string }) (packet func(p []byte, from, identity string), stream func(remote, identity string), stop func()) {
+	l := ledger.Open(t, t.Addr())
+	return l.NotePacket, l.NoteStream, l.Close
 }
 
 // firstExpiry returns the time at which the first certificate of an accepted peer

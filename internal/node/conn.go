@@ -67,6 +67,11 @@ type conn struct {
 	// transport of a guest calls the user there.
 	works bool
 
+	// The results of traceStream.
+	origin net.Conn // a stream in a field of Conn that knows the peer, or nil
+	name   string   // of the peer in a ledger, if traced is set
+	traced bool
+
 	mu               sync.Mutex // orders deadlines, so that none undoes that of Close
 	reading, writing atomic.Int32
 }
@@ -80,7 +85,7 @@ func (p *port) dialStream(ctx context.Context, to string) (*conn, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &conn{Conn: stream, closers: p.closingOut, works: p.layers.guest != nil}, nil
+	return p.traceStream(&conn{Conn: stream, closers: p.closingOut, works: p.layers.guest != nil}), nil
 }
 
 // acceptStream waits for the next stream of a peer.
@@ -92,7 +97,7 @@ func (p *port) acceptStream() (*conn, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &conn{Conn: stream, closers: p.closingIn}, nil
+	return p.traceStream(&conn{Conn: stream, closers: p.closingIn}), nil
 }
 
 // awaitClosers waits until all streams are closed, or for closeTime. The other
@@ -191,55 +196,25 @@ type (
 	}
 )
 
-// errUnidentified reports a Transport that verifies the names in packets only.
-// Its streams fail, instead of accepting any name.
-var errUnidentified = errors.New("swim: the Transport has a method ReadPacketIdentity, but its streams have no method " +
-	"PeerIdentity; add that, or Unwrap() any to a wrapper of streams, or remove ReadPacketIdentity if it verifies no name")
-
-// checkIdentity returns an error if the name of a peer has to be checked, and a
-// stream cannot tell it.
-func (p *port) checkIdentity(c *conn) error {
-	if _, tells := unwrap.Find[peerIdentifier](c.Conn); tells || !p.layers.identifies {
-		return nil
+// fact returns an optional method that a stream inherits from those in it.
+func fact[T any](c *conn) (T, bool) {
+	if t, ok := unwrap.Find[T](c.Conn); ok {
+		return t, true
 	}
-	if !p.warnedOfNames.Swap(true) {
-		p.log.warn("streams are rejected", "stream", fmt.Sprintf("%T", c.Conn), "error", errUnidentified)
-	}
-	return errUnidentified
-}
-
-// unidentified is the identity of a stream that fails checkIdentity. No member
-// has this name.
-const unidentified = "\x00"
-
-// identity returns the name that the transport has verified for the peer of a
-// stream, or "" if the name is not to be checked.
-func (p *port) identity(c *conn) string {
-	id, tells := unwrap.Find[peerIdentifier](c.Conn)
-	if !tells {
-		if p.checkIdentity(c) != nil {
-			return unidentified
-		}
-		return ""
-	}
-	name := id.PeerIdentity()
-	if name != "" && !p.layers.identifies && !p.warnedOfNames.Swap(true) {
-		p.log.warn("names are checked on streams, but not in packets", "remedy", "give the Transport a method ReadPacketIdentity")
-	}
-	return name
+	return unwrap.Find[T](c.origin)
 }
 
 // expiry returns the time by which the peer has to be verified again, or the
 // zero time.
 func (c *conn) expiry() time.Time {
-	if e, ok := unwrap.Find[expirer](c.Conn); ok {
+	if e, ok := fact[expirer](c); ok {
 		return e.Expires()
 	}
 	return time.Time{}
 }
 
 func (c *conn) setKeepAlive(config net.KeepAliveConfig) {
-	if k, ok := unwrap.Find[keepAliver](c.Conn); ok {
+	if k, ok := fact[keepAliver](c); ok {
 		_ = k.SetKeepAliveConfig(config)
 	}
 }

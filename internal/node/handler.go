@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/swim-go/swim/internal/ledger"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/wire"
 )
@@ -16,11 +17,24 @@ func (n *Node) admitPacket(in *inbound, now time.Duration) bool {
 	if !n.admission.limitPacket(in, now) {
 		return false
 	}
+	n.logMisnamed(in)
 	err := n.admission.vetSender(&in.msg)
 	if err != nil && in.msg.Kind == protocol.SyncReply { // it ends the join, as it does over a stream
 		n.failed(failure{seq: in.msg.Seq, kind: protocol.Sync, stream: true, err: err})
 	}
 	return err == nil
+}
+
+// logMisnamed logs a message in another's name, which the Machine will drop. The
+// port has logged those without a verified name.
+func (n *Node) logMisnamed(in *inbound) {
+	if in.from.Allows(in.msg.Sender.Name) || in.from.Identity == ledger.Unverified {
+		return
+	}
+	n.port.noteRefusal(n.port.sourceOf(&in.from, in.from.Addr), otherCertificate)
+	if n.warnings.Allow(n.clock.elapsed(), "") {
+		n.log.warn("a node has the certificate of another one", "from", in.from.Addr, "error", misnamed(in))
+	}
 }
 
 // takePacket processes a packet at once, or queues it for the loop.
@@ -58,13 +72,7 @@ func (n *Node) receiveNow(in *inbound) bool {
 // submit gives a message from a stream to the loop and returns the response, or
 // nil if there is none. The caller holds a coding place, for refuseMerge.
 func (n *Node) submit(ctx context.Context, in *inbound) (*wire.Message, error) {
-	// The Machine drops the message. A stream without an identity was logged.
-	if err := misnamed(in); err != nil && in.from.Identity != unidentified {
-		n.port.noteRefusal(n.port.sourceOf(&in.from, in.from.Addr), otherCertificate)
-		if n.warnings.Allow(n.clock.elapsed(), "") {
-			n.log.warn("a node has the certificate of another one", "from", in.from.Addr, "error", err)
-		}
-	}
+	n.logMisnamed(in)
 	if err := n.admission.vetSender(&in.msg); err != nil {
 		return nil, err
 	}

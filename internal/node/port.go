@@ -11,6 +11,7 @@ import (
 
 	"github.com/swim-go/swim/internal/compress"
 	"github.com/swim-go/swim/internal/directory"
+	"github.com/swim-go/swim/internal/ledger"
 	"github.com/swim-go/swim/wire"
 )
 
@@ -20,6 +21,7 @@ import (
 //
 //	packets.go, outbox.go        packets that arrive, and those to send
 //	conn.go                      the streams of the Transport
+//	names.go                     the verified names of peers
 //	stream.go, slot.go           streams that peers open
 //	exchange.go, pingstream.go   streams with a request of this node
 //	acceptance.go                hosts that accept the stream of a ping
@@ -59,7 +61,12 @@ type port struct {
 	pings    pingStreams // those in dialing that are pings
 
 	closingIn, closingOut *closers
-	warnedOfNames         atomic.Bool // see identity
+
+	// See names.go.
+	warnedOfPackets, warnedOfStreams, warnedOfUnverified atomic.Bool
+
+	packetLedgers ledger.Set // those of the layers, or those that the first packet has shown
+	searched      bool
 
 	// Each of these has one place for every use that may be under way.
 	dialing  chan struct{} // streams to other members
@@ -123,7 +130,7 @@ type portConfig struct {
 func newPort(cfg portConfig, l *layers, h handler, sources *directory.Sources, g *goroutines, clock stopwatch, c *Counters) *port {
 	share := max(cfg.streams/streamShare, 1)
 	return &port{
-		goroutines: g, cfg: cfg, layers: l, handler: h, sources: sources, clock: clock, counters: c,
+		goroutines: g, cfg: cfg, layers: l, handler: h, sources: sources, clock: clock, counters: c, packetLedgers: l.ledgers,
 
 		rates:      newRateLimits(cfg.rates),
 		compressor: compress.New(),

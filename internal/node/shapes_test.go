@@ -147,9 +147,11 @@ func TestStartReadsNoUnrelatedField(t *testing.T) {
 	}
 }
 
-type genericReader[T any] struct{ *transport.TLS }
+type genericReader[T any] struct{ identified }
 
-func (g genericReader[T]) ReadPacket(p []byte) (int, string, error) { return g.TLS.ReadPacket(p) }
+func (g genericReader[T]) ReadPacket(p []byte) (int, string, error) {
+	return g.identified.ReadPacket(p)
+}
 
 // inOptions keeps its layer in a struct of settings.
 type inOptions struct{ options struct{ next swim.Transport } }
@@ -181,13 +183,14 @@ func (multiaddr) Addr() string { return "/ip4/192.0.2.1/udp/4001" }
 
 func TestMoreShapesAreWarnedOf(t *testing.T) {
 	secure := func() *transport.TLS { return newAuthority(t).listen("a") }
+	untracked := func() identified { return identified{opened(new(transport.MemoryNetwork).Listen("a"))} }
 	nested, byName := new(inOptions), secure()
-	nested.options.next = secure()
+	nested.options.next = untracked()
 	for name, test := range map[string]struct {
 		cfg  swim.Config
 		want string
 	}{
-		"generic":         {swim.Config{Transport: genericReader[int]{secure()}}, "method=ReadPacket "},
+		"generic":         {swim.Config{Transport: genericReader[int]{untracked()}}, "method=ReadPacket "},
 		"in options":      {swim.Config{Transport: nested}, "method=ReadPacketIdentity"},
 		"NeighbourGossip": {swim.Config{Selector: new(probingNeighbours)}, "method=NeighbourGossip"},
 		"OnRejection":     {swim.Config{Transport: byHand{forwarding{byName}, byName}}, "method=OnRejection"},

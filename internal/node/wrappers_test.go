@@ -116,12 +116,13 @@ func TestStartNamesHiddenMethods(t *testing.T) {
 		"TCP that is not told": {swim.Config{Transport: disclaiming{forwarding{tcp()}}}, ""},
 		"bare TLS":             {swim.Config{Transport: tls()}, ""},
 		"*TLS":                 {swim.Config{Transport: struct{ *transport.TLS }{tls()}}, ""},
-		"TLS":                  {swim.Config{Transport: streams{tls()}}, "ReadPacketIdentity"},
-		"TLS, twice":           {swim.Config{Transport: &packets{streams{tls()}}}, "ReadPacketIdentity DialStream"},
-		"TLS in a field":       {swim.Config{Transport: forwarding{tls()}}, "ReadPacketIdentity Connecting FromAnyPort"},
-		"own ReadPacket":       {swim.Config{Transport: readsPackets{tls()}}, "ReadPacket"},
-		"ReadPacket, embedded": {swim.Config{Transport: &struct{ readsPackets }{readsPackets{tls()}}}, "ReadPacket"},
+		"TLS":                  {swim.Config{Transport: streams{tls()}}, ""},
+		"TLS, twice":           {swim.Config{Transport: &packets{streams{tls()}}}, "DialStream"},
+		"TLS in a field":       {swim.Config{Transport: forwarding{tls()}}, "Connecting FromAnyPort OnRejection"},
+		"own ReadPacket":       {swim.Config{Transport: readsPackets{tls()}}, ""},
+		"ReadPacket, embedded": {swim.Config{Transport: &struct{ readsPackets }{readsPackets{tls()}}}, ""},
 		"both ways to read":    {swim.Config{Transport: readsBoth{readsPackets{tls()}}}, ""},
+		"untracked names":      {swim.Config{Transport: streams{identified{opened(new(transport.MemoryNetwork).Listen("a"))}}}, "ReadPacketIdentity"},
 		"interop":              {swim.Config{Transport: streams{guest()}}, ""},
 		"Sealer":               {swim.Config{Sealer: struct{ swim.Sealer }{sealer}}, "Plain"},
 		"*KeyedSealer":         {swim.Config{Sealer: struct{ *security.KeyedSealer }{sealer}}, ""},
@@ -226,6 +227,19 @@ func (i identifying) ReadPacketIdentity(p []byte) (int, string, string, error) {
 	return i.packets.ReadPacketIdentity(p)
 }
 
+type hiddenConn struct{ net.Conn }
+
+func hideConn(c net.Conn) net.Conn { return hiddenConn{c} }
+func (hiddenConn) Unwrap() any     { return nil }
+
+// movedConn has another address than the stream in its field.
+type movedConn struct {
+	net.Conn
+	next net.Conn
+}
+
+func (movedConn) RemoteAddr() net.Addr { return nil }
+
 func TestWrappedTLSChecksNames(t *testing.T) {
 	t.Parallel() // its handshakes outlive it, and bubbles replace crypto/rand.Reader
 	ca := newAuthority(t)
@@ -235,6 +249,10 @@ func TestWrappedTLSChecksNames(t *testing.T) {
 		"named field":     func(s *transport.TLS) swim.Transport { return forwarding{s} },
 		"wrapped streams": func(s *transport.TLS) swim.Transport { return identifying{restreamed{s, embed}, s} },
 		"all wrapped":     func(s *transport.TLS) swim.Transport { return restreamed{s, embed} },
+		"streams in a field": func(s *transport.TLS) swim.Transport {
+			return restreamed{s, func(c net.Conn) net.Conn { return movedConn{hideConn(c), c} }}
+		},
+		"hidden streams": func(s *transport.TLS) swim.Transport { return restreamed{s, hideConn} },
 	} {
 		t.Run(name, func(t *testing.T) {
 			ann := start(t, swim.Config{Name: "ann", Transport: wrap(ca.listen("ann"))})

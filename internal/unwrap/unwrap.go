@@ -52,11 +52,17 @@ func FindOfPackets[T, L any](layer L) (T, bool) {
 		if t, ok := any(l).(T); ok {
 			return t, true
 		}
-		if _, told := any(l).(unwrapper); !told && packetSources(l) > 1 {
+		if Mixes(l) {
 			break
 		}
 	}
 	return *new(T), false
+}
+
+// Mixes reports whether a layer has two sources of packets, and no method Unwrap.
+func Mixes[L any](layer L) bool {
+	_, told := any(layer).(unwrapper)
+	return !told && packetSources(layer) > 1
 }
 
 // packetSources returns the number of fields that packets can be read from.
@@ -74,25 +80,36 @@ func packetSources(layer any) (n int) {
 	return n
 }
 
-// Holds reports whether a T is in the chain, or in any field of one of its
-// layers. Such a field may serve another purpose than to be wrapped, so the
-// result is good for a warning only. A method Unwrap ends the guessing.
-func Holds[T, L any](layer L) bool {
-	queue := []L{layer}
-	for i := 0; i < min(len(queue), maxLayers); i++ {
-		l, ok := as[L](queue[i])
-		if !ok {
-			continue
+// Held yields the layers of the chain, and those in any of their fields. Such a
+// field may serve another purpose than to be wrapped, so it must not relax a
+// check. A method Unwrap ends the guessing.
+func Held[L any](layer L) iter.Seq[L] {
+	return func(yield func(L) bool) {
+		queue := []L{layer}
+		for i := 0; i < min(len(queue), maxLayers); i++ {
+			l, ok := as[L](queue[i])
+			if !ok {
+				continue
+			}
+			if !yield(l) {
+				return
+			}
+			if _, tells := any(l).(unwrapper); !tells {
+				queue = append(queue, fields[L](l, func(f reflect.StructField) bool {
+					return implements[L](f.Type) || f.Type.Kind() == reflect.Struct
+				})...)
+			} else if wrapped, ok := inner(l); ok {
+				queue = append(queue, wrapped)
+			}
 		}
+	}
+}
+
+// Holds reports whether [Held] yields a T.
+func Holds[T, L any](layer L) bool {
+	for l := range Held(layer) {
 		if _, is := any(l).(T); is {
 			return true
-		}
-		if _, tells := any(l).(unwrapper); !tells {
-			queue = append(queue, fields[L](l, func(f reflect.StructField) bool {
-				return implements[L](f.Type) || f.Type.Kind() == reflect.Struct
-			})...)
-		} else if wrapped, ok := inner(l); ok {
-			queue = append(queue, wrapped)
 		}
 	}
 	return false

@@ -60,6 +60,11 @@ type Transport struct {
 	mutual      *transport.MutualTLS
 	onRejection atomic.Pointer[func(peer string, err error)]
 
+	// The results of transport.TrackIdentities.
+	notePacket func(p []byte, from, identity string)
+	noteStream func(remote, identity string)
+	untrack    func()
+
 	closing   context.Context // ends with Close
 	end       context.CancelFunc
 	closeOnce sync.Once
@@ -109,6 +114,7 @@ func Listen(c Config) (*Transport, error) {
 		conns: make(map[netip.AddrPort][]*conn), dials: make(map[netip.AddrPort]*dial),
 		failures: make(map[netip.AddrPort]failure), handshakes: make(map[netip.Prefix]int),
 	}
+	t.notePacket, t.noteStream, t.untrack = transport.TrackIdentities(t)
 	t.settings = t.config.settings()
 	t.closing, t.end = context.WithCancel(context.Background())
 	t.endpoint = &quicgo.Transport{Conn: t.socket, VerifySourceAddress: t.needsRetry, ConnContext: t.beginHandshake}
@@ -141,7 +147,9 @@ func (t *Transport) ReadPacketIdentity(p []byte) (n int, from, identity string, 
 	select {
 	case a := <-t.inbox:
 		t.inboxBytes.Add(-int64(len(a.data)))
-		return copy(p, a.data), a.from, a.identity, nil
+		n = copy(p, a.data)
+		t.notePacket(p[:n], a.from, a.identity)
+		return n, a.from, a.identity, nil
 	case <-t.closing.Done():
 		return 0, "", "", errClosed
 	}
@@ -241,6 +249,7 @@ func (t *Transport) Close() error {
 }
 
 func (t *Transport) close() {
+	t.untrack()
 	t.mu.Lock()
 	t.end()
 	var all []*conn

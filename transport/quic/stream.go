@@ -41,6 +41,7 @@ func (t *Transport) DialStream(ctx context.Context, to string) (net.Conn, error)
 		c, err := t.connTo(ctx, addr)
 		if err == nil {
 			if s, err = c.openStream(ctx); err == nil {
+				t.noteStream(c.from, c.identity)
 				return s, nil
 			}
 		}
@@ -108,6 +109,7 @@ func (t *Transport) AcceptStream() (net.Conn, error) {
 	}
 	select {
 	case s := <-t.backlog:
+		t.noteStream(s.conn.from, s.conn.identity)
 		return s, nil
 	case <-t.closing.Done():
 		return nil, errClosed

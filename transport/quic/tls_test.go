@@ -119,6 +119,9 @@ func TestGetConfigForClientIsAsStrict(t *testing.T) {
 	foreign.Certificates = trusted.issue(time.Hour, "b")
 	wantNoConnection(t, listen(t, "a"), listen(t, "b", chooses(foreign)))
 	wantNoConnection(t, listen(t, "a"), listen(t, "b", chooses(&tls.Config{Certificates: foreign.Certificates})))
+	wantNoConnection(t, listen(t, "a"), listen(t, "b", chooses(trusted.config("b")), func(c *Config) {
+		c.TLS.VerifyConnection = func(tls.ConnectionState) error { return errors.New("revoked") }
+	}))
 	deliver(t, listen(t, "a"), listen(t, "b", chooses(trusted.config("b"))), "hello")
 }
 
@@ -203,5 +206,38 @@ func TestMemberCannotUseAnotherName(t *testing.T) {
 	}
 	if err := carol.Join(t.Context(), ann.Local().Addr); err != nil {
 		t.Errorf("carol cannot join: %v", err)
+	}
+}
+
+// hiding hides the transport and its streams from a node.
+type (
+	hiding     struct{ swim.StreamTransport }
+	hiddenConn struct{ net.Conn }
+)
+
+func (hiding) Unwrap() any     { return nil }
+func (hiddenConn) Unwrap() any { return nil }
+
+func (h hiding) AcceptStream() (net.Conn, error) {
+	c, err := h.StreamTransport.AcceptStream()
+	return hiddenConn{c}, err
+}
+
+func TestNamesAreCheckedBehindAWrapper(t *testing.T) {
+	t.Parallel()
+	for _, wrap := range []func(*Transport) swim.Transport{
+		func(tr *Transport) swim.Transport { return struct{ swim.Transport }{tr} },
+		func(tr *Transport) swim.Transport { return hiding{tr} },
+	} {
+		start := func(name, certificate string, seeds ...string) *swim.Node {
+			n := must(swim.Start(swim.Config{Name: name, Transport: wrap(listen(t, certificate)), Seeds: seeds, Logger: slog.New(slog.DiscardHandler)}))
+			t.Cleanup(func() { _ = n.Close() })
+			return n
+		}
+		a := start("a", "a")
+		start("b", "mallory", a.Local().Addr)
+		await(t, "b is rejected", func() bool { return a.Stats().Drops.Spoofed > 0 && len(a.Members()) == 1 })
+		start("c", "c", a.Local().Addr)
+		await(t, "c joins", func() bool { _, ok := a.Member("c"); return ok })
 	}
 }

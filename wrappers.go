@@ -1,6 +1,8 @@
 package swim
 
 import (
+	"reflect"
+
 	"github.com/swim-go/swim/internal/guest"
 	"github.com/swim-go/swim/internal/node"
 	"github.com/swim-go/swim/internal/unwrap"
@@ -34,9 +36,8 @@ func (c *Config) hidden(t Transport) (all []node.Hidden) {
 			all = append(all, node.Hidden{Layer: layer, Method: method, Effect: effect, Remedy: remedy})
 		}
 	}
-	traced := node.TracesNames(t)
 	if !node.IsGuest(t) { // its sockets are no wrapped layer
-		nameless := hides[IdentifyingTransport](t) && !traced
+		nameless := hides[IdentifyingTransport](t) && !node.TracesNames(t)
 		note(nameless, "Transport", "ReadPacketIdentity",
 			"a member may be able to use the name of another one in packets", passOn)
 		note(hides[StreamTransport](t), "Transport", "DialStream",
@@ -48,7 +49,7 @@ func (c *Config) hidden(t Transport) (all []node.Hidden) {
 		note(!nameless && loses[rejecter](t), "Transport", "OnRejection", "rejected credentials are not logged", sayWrapped)
 		note(loses[guest.Transport](t), "Transport", "Meet", "the node cannot join a cluster of memberlist", sayWrapped)
 	}
-	note(node.OverridesReadPacket(t) && !traced, "Transport", "ReadPacket", "it is never called, since an embedded type has ReadPacketIdentity",
+	note(bypassesReadPacket(t), "Transport", "ReadPacket", "it is never called, since an embedded type has ReadPacketIdentity",
 		"give the wrapper a method ReadPacketIdentity too")
 	note(hides[stager](c.Sealer), "Sealer", "Plain", "stages have no effect, and only sealed packets pass", passOn)
 	note(hides[StateDelegate](c.Delegate), "Delegate", "LocalState", "no state is exchanged", passOn)
@@ -76,6 +77,21 @@ func hides[T, L any](layer L) bool {
 func loses[T, L any](layer L) bool {
 	_, inherits := unwrap.Find[T](layer)
 	return !inherits && unwrap.Holds[T](layer)
+}
+
+// bypassesReadPacket reports whether the node would read packets past a wrapper
+// that has a ReadPacket of its own.
+func bypassesReadPacket(t Transport) bool {
+	for l := range unwrap.Chain(t) {
+		_, identifies := l.(IdentifyingTransport)
+		switch {
+		case !identifies, unwrap.Declares(l, func(t reflect.Type) (reflect.Method, bool) { return t.MethodByName("ReadPacketIdentity") }):
+			return false
+		case unwrap.Declares(l, func(t reflect.Type) (reflect.Method, bool) { return t.MethodByName("ReadPacket") }):
+			return true
+		}
+	}
+	return false
 }
 
 // neighbours reports whether probes and news go to the neighbour on the ring.

@@ -14,9 +14,6 @@ import (
 	"sync/atomic"
 )
 
-// Unverified stands for a name that may be another peer's. No member has it.
-const Unverified = "\x00"
-
 // Ledger has the names behind the packets and streams of one transport. Its
 // methods can be called concurrently.
 type Ledger struct {
@@ -25,15 +22,13 @@ type Ledger struct {
 	unused atomic.Bool
 
 	contents, sources, streams table
-	// The wrapper is known to return some that were never noted.
-	foreignPackets, foreignStreams atomic.Bool
 }
 
 // open has one ledger for each open transport. It is global because a wrapper
 // may keep its transport out of reach, as in a closure.
 var open struct {
-	sync.Mutex
-	ledgers []*Ledger
+	sync.RWMutex
+	ledgers Set
 }
 
 // Open returns the ledger of a transport that listens at addr.
@@ -54,7 +49,7 @@ func (l *Ledger) Discard() {
 	l.Close()
 }
 
-// Close hides l from new nodes. The noting goes on, since a transport may return
+// Close hides l from searches. The noting goes on, since a transport may return
 // a packet while it is being closed.
 func (l *Ledger) Close() {
 	open.Lock()
@@ -67,20 +62,19 @@ var seed = maphash.MakeSeed() // secret, so that no peer can choose a collision
 // NotePacket notes the sender of a packet.
 func (l *Ledger) NotePacket(p []byte, from, name string) {
 	if !l.unused.Load() {
-		l.contents.note(maphash.Bytes(seed, p), name)
-		l.sources.note(maphash.String(seed, from), name)
+		l.contents.put(maphash.Bytes(seed, p), name)
+		l.sources.put(maphash.String(seed, from), name)
 	}
 }
 
 // NoteStream notes the peer of a stream.
 func (l *Ledger) NoteStream(remote, name string) {
 	if !l.unused.Load() {
-		l.streams.note(maphash.String(seed, remote), name)
+		l.streams.put(maphash.String(seed, remote), name)
 	}
 }
 
-// Set has the ledgers of the transports in one wrapper. Its methods need at
-// least one.
+// Set has the ledgers that are known to be behind one wrapper. It may be empty.
 type Set []*Ledger
 
 // Of returns the ledgers of these transports.
@@ -93,16 +87,9 @@ func Of[T any](owners ...T) Set {
 // At returns the ledgers of the transports that listen at addr.
 func At(addr string) Set { return find(func(l *Ledger) bool { return l.addr == addr }) }
 
-// Behind returns the ledgers of the transports that a packet has come from.
-func Behind(p []byte, from string) Set {
-	return find(func(l *Ledger) bool {
-		return l.contents.holds(maphash.Bytes(seed, p)) || l.sources.holds(maphash.String(seed, from))
-	})
-}
-
 func find(matches func(*Ledger) bool) (s Set) {
-	open.Lock()
-	defer open.Unlock()
+	open.RLock()
+	defer open.RUnlock()
 	for _, l := range open.ledgers {
 		if matches(l) {
 			s = append(s, l)
@@ -111,44 +98,66 @@ func find(matches func(*Ledger) bool) (s Set) {
 	return s
 }
 
-// Packet returns the name of a packet's sender, or Unverified. It goes by the
-// content, and by the source if the wrapper has altered the content. traced is
-// false if the wrapper has altered both, or has packets of another transport.
-func (s Set) Packet(p []byte, from string) (name string, traced bool) {
-	var byContent, bySource finding
-	for _, l := range s {
-		l.contents.take(maphash.Bytes(seed, p), &byContent)
-		l.sources.take(maphash.String(seed, from), &bySource)
+// Packet returns the name of a packet's sender. The content proves it in any open
+// ledger. If the wrapper has altered the content, the source tells it, but only
+// in s: an unrelated transport may have another peer at that address.
+func (s Set) Packet(p []byte, from string) (name string, found bool) {
+	open.RLock()
+	defer open.RUnlock()
+	if len(s)+len(open.ledgers) == 0 {
+		return "", false
 	}
-	switch {
-	case byContent.found && byContent.name != Unverified:
-		return byContent.name, true
-	case bySource.found:
-		return bySource.name, true
-	case byContent.found:
-		return Unverified, true
+	content := maphash.Bytes(seed, p)
+	for _, ledgers := range [...]Set{s, open.ledgers} {
+		if name, found = ledgers.get(content, func(l *Ledger) *table { return &l.contents }); found {
+			return name, true
+		}
 	}
-	return untraced(&s[0].foreignPackets, byContent.forgotten || bySource.forgotten)
+	return s.get(maphash.String(seed, from), func(l *Ledger) *table { return &l.sources })
 }
 
-// Stream is like Packet for a new stream, which it knows by the remote address.
-func (s Set) Stream(remote string) (name string, traced bool) {
-	var f finding
-	for _, l := range s {
-		l.streams.take(maphash.String(seed, remote), &f)
-	}
-	if f.found {
-		return f.name, true
-	}
-	return untraced(&s[0].foreignStreams, f.forgotten)
+// Stream returns the name of the peer of the latest stream with that address.
+func (s Set) Stream(remote string) (name string, found bool) {
+	return s.get(maphash.String(seed, remote), func(l *Ledger) *table { return &l.streams })
 }
 
-// untraced returns the result for a packet or stream without a note. Only a miss
-// in complete tables proves that the wrapper is the cause.
-func untraced(foreign *atomic.Bool, forgotten bool) (name string, traced bool) {
-	if forgotten && !foreign.Load() {
-		return Unverified, true
+func (s Set) get(key uint64, of func(*Ledger) *table) (name string, found bool) {
+	for _, l := range s {
+		if name, found = of(l).get(key); found {
+			break
+		}
 	}
-	foreign.Store(true)
-	return "", false
+	return name, found
+}
+
+// maxEntries is the maximum size of each of the two generations of a table.
+const maxEntries = 4096
+
+// table has the latest name for the hash of a packet or an address. When the
+// young generation is full, it replaces the old one.
+type table struct {
+	mu         sync.Mutex
+	young, old map[uint64]string
+}
+
+func (t *table) put(key uint64, name string) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if len(t.young) == maxEntries {
+		clear(t.old)
+		t.young, t.old = t.old, t.young
+	}
+	if t.young == nil {
+		t.young = make(map[uint64]string)
+	}
+	t.young[key] = name
+}
+
+func (t *table) get(key uint64) (name string, found bool) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if name, found = t.young[key]; !found {
+		name, found = t.old[key]
+	}
+	return name, found
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"time"
 
-	"github.com/swim-go/swim/internal/ledger"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/wire"
 )
@@ -28,7 +27,7 @@ func (n *Node) admitPacket(in *inbound, now time.Duration) bool {
 // logMisnamed logs a message in another's name, which the Machine will drop. The
 // port has logged those without a verified name.
 func (n *Node) logMisnamed(in *inbound) {
-	if in.from.Allows(in.msg.Sender.Name) || in.from.Identity == ledger.Unverified {
+	if in.from.Allows(in.msg.Sender.Name) || in.from.Identity == unidentified {
 		return
 	}
 	n.port.noteRefusal(n.port.sourceOf(&in.from, in.from.Addr), otherCertificate)

@@ -4,9 +4,11 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"slices"
 
 	"github.com/swim-go/swim/internal/ledger"
 	"github.com/swim-go/swim/internal/unwrap"
+	"github.com/swim-go/swim/transport"
 )
 
 // The port finds the verified name behind each packet and stream. The Transport
@@ -18,40 +20,77 @@ var errUnidentified = errors.New("swim: the Transport has a method ReadPacketIde
 	"PeerIdentity; add that, or Unwrap() any to a wrapper of streams, or remove ReadPacketIdentity if it verifies no name")
 
 const (
+	// unidentified is the identity of a stream that fails checkIdentity. No
+	// member has this name.
+	unidentified = "\x00"
+
 	passOnPackets = "give the Transport a method ReadPacketIdentity"
 	passOnStreams = "give the streams of the Transport a method PeerIdentity or Unwrap"
 )
 
+// findNames chooses the source of the verified names of peers.
+func (l *layers) findNames(t Transport) {
+	if t, ok := t.(identifier); ok {
+		l.readPacket, l.tellsNames, l.identifies = t.ReadPacketIdentity, true, true
+	}
+	if own := ledger.Of(t); own != nil && l.tellsNames { // there is no wrapper
+		own[0].Discard()
+		return
+	}
+	if isShipped(t) || l.guest != nil { // the messages of a guest name no sender
+		return
+	}
+	held := slices.Collect(unwrap.Held(t))
+	l.ledgers, l.identifies = ledger.Of(held...), l.tellsNames || TracesNames(t)
+	// If each wrapper passes on names, an empty name is meant.
+	l.traces = l.ledgers == nil || slices.ContainsFunc(held, func(t Transport) bool { _, ok := t.(identifier); return !ok })
+	// A plain transport may have the address of an unrelated one, in memory or
+	// with another protocol.
+	if l.ledgers == nil && !slices.ContainsFunc(held, isShipped) {
+		l.ledgers = ledger.At(t.Addr())
+	}
+}
+
+// TracesNames reports whether a wrapper shows a transport with a ledger, and no
+// other source of packets.
+func TracesNames(t Transport) bool {
+	held := slices.Collect(unwrap.Held(t))
+	return ledger.Of(held...) != nil && !slices.ContainsFunc(held, unwrap.Mixes)
+}
+
+func isShipped(t Transport) bool {
+	switch t.(type) {
+	case *transport.UDP, *transport.TCP, *transport.TLS, *transport.Memory:
+		return true
+	}
+	return false
+}
+
+// wrapsNames reports whether a ledger is known to be behind the Transport.
+func (p *port) wrapsNames() bool { return p.layers.ledgers != nil || p.tracedName.Load() }
+
 // tracePacket returns the name of the sender of a packet for which the Transport
-// has told none. Only the reader calls it.
+// has told none. A packet of unknown origin passes: only the wrapper can cause
+// that, and to drop it would end a cluster that runs.
 func (p *port) tracePacket(packet []byte, from string) string {
-	if p.layers.opaque && !p.searched {
-		p.searched = true
-		if p.packetLedgers = ledger.Behind(packet, from); p.packetLedgers != nil {
-			p.log.warn("a wrapper hides a transport with certificates: streams without PeerIdentity are not checked",
-				"remedy", "give the Transport a method Unwrap")
-		}
-	}
-	if p.packetLedgers == nil {
-		return ""
-	}
-	name, traced := p.packetLedgers.Packet(packet, from)
-	if !traced && !p.warnedOfPackets.Swap(true) {
+	name, traced := p.layers.ledgers.Packet(packet, from)
+	if traced {
+		p.tracedName.Store(true)
+	} else if p.wrapsNames() && !p.warnedOfPackets.Swap(true) {
 		p.log.warn("names are not checked: a wrapper returns packets of unknown origin", "from", from, "remedy", passOnPackets)
 	}
-	p.warnIfUnverified(name, from, passOnPackets)
 	return name
 }
 
 // traceStream finds the origin of a new stream, which may be a wrapper.
 func (p *port) traceStream(c *conn) *conn {
-	if p.layers.ledgers == nil {
+	if p.layers.ledgers == nil && !p.layers.traces {
 		return c
 	}
-	c.name, c.traced = p.layers.ledgers.Stream(c.RemoteAddr().String())
 	if _, tells := unwrap.Find[peerIdentifier](c.Conn); tells {
 		return c
 	}
+	c.name, c.traced = p.layers.ledgers.Stream(c.RemoteAddr().String())
 	var origins []net.Conn
 	for held := range unwrap.Held(c.Conn) {
 		if _, tells := held.(peerIdentifier); tells {
@@ -62,12 +101,6 @@ func (p *port) traceStream(c *conn) *conn {
 		c.origin = origins[0]
 	}
 	return c
-}
-
-func (p *port) warnIfUnverified(name, from, remedy string) {
-	if name == ledger.Unverified && !p.warnedOfUnverified.Swap(true) {
-		p.log.warn("a message is dropped: a wrapper leaves its sender in doubt", "from", from, "remedy", remedy)
-	}
 }
 
 // checkIdentity returns an error if the Transport promises the name of a peer,
@@ -88,16 +121,15 @@ func (p *port) identity(c *conn) string {
 	switch id, tells := fact[peerIdentifier](c); {
 	case tells:
 		name := id.PeerIdentity()
-		if name != "" && !p.layers.tellsNames && !p.layers.traces && !p.warnedOfPackets.Swap(true) {
+		if name != "" && !p.layers.tellsNames && !p.wrapsNames() && !p.warnedOfPackets.Swap(true) {
 			p.log.warn("names are checked on streams, but not in packets", "remedy", passOnPackets)
 		}
 		return name
 	case c.traced:
-		p.warnIfUnverified(c.name, c.RemoteAddr().String(), passOnStreams)
 		return c.name
 	case p.checkIdentity(c) != nil:
-		return ledger.Unverified
-	case p.layers.traces && !p.warnedOfStreams.Swap(true):
+		return unidentified
+	case p.wrapsNames() && !p.warnedOfStreams.Swap(true):
 		p.log.warn("names are not checked: a wrapper returns streams of unknown origin", "stream", fmt.Sprintf("%T", c.Conn), "remedy", passOnStreams)
 	}
 	return ""

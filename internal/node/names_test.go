@@ -11,11 +11,11 @@ import (
 	"github.com/swim-go/swim/transport"
 )
 
-// reversing alters packets, and embeds a type with ReadPacketIdentity.
-type reversing struct{ *transport.TLS }
+// reversing alters packets.
+type reversing struct{ swim.Transport }
 
 func (r reversing) ReadPacket(p []byte) (int, string, error) {
-	n, from, err := r.TLS.ReadPacket(p)
+	n, from, err := r.Transport.ReadPacket(p)
 	slices.Reverse(p[:n])
 	return n, from, err
 }
@@ -23,7 +23,7 @@ func (r reversing) ReadPacket(p []byte) (int, string, error) {
 func (r reversing) WritePacket(p []byte, to string) error {
 	p = slices.Clone(p)
 	slices.Reverse(p)
-	return r.TLS.WritePacket(p, to)
+	return r.Transport.WritePacket(p, to)
 }
 
 // renaming alters the sources of packets.
@@ -86,12 +86,19 @@ func TestWrappedTLSChecksNamesInPackets(t *testing.T) {
 	}{
 		"embedded":            {func(s *transport.TLS) swim.Transport { return packets{s} }, rejected},
 		"nested fields":       {func(s *transport.TLS) swim.Transport { return &packets{forwarding{unwrapping{forwarding{s}}}} }, rejected},
-		"own ReadPacket":      {func(s *transport.TLS) swim.Transport { return reversing{s} }, rejected},
+		"altered":             {func(s *transport.TLS) swim.Transport { return reversing{s} }, rejected},
 		"queued, altered":     {func(s *transport.TLS) swim.Transport { return newQueueing(reversing{s}) }, rejected},
 		"queued, renamed":     {func(s *transport.TLS) swim.Transport { return newQueueing(renaming{s}) }, rejected},
 		"hidden, readdressed": {func(s *transport.TLS) swim.Transport { return readdressed{newQueueing(renaming{s})} }, rejected},
 		"names lost inside":   {func(s *transport.TLS) swim.Transport { return passingOn{packets{s}} }, rejected},
-		"altered, renamed":    {func(s *transport.TLS) swim.Transport { return renaming{reversing{s}} }, unchecked},
+		"lost and hidden":     {func(s *transport.TLS) swim.Transport { return passingOn{newQueueing(s)} }, rejected},
+		"beside another": {func(s *transport.TLS) swim.Transport {
+			return struct {
+				swim.Transport
+				spare *transport.Memory
+			}{newQueueing(s), new(transport.Memory)}
+		}, rejected},
+		"altered, renamed": {func(s *transport.TLS) swim.Transport { return renaming{reversing{s}} }, unchecked},
 	} {
 		t.Run(name, func(t *testing.T) {
 			var out lines

@@ -11,7 +11,6 @@ import (
 
 	"github.com/swim-go/swim/internal/compress"
 	"github.com/swim-go/swim/internal/directory"
-	"github.com/swim-go/swim/internal/ledger"
 	"github.com/swim-go/swim/wire"
 )
 
@@ -62,11 +61,7 @@ type port struct {
 
 	closingIn, closingOut *closers
 
-	// See names.go.
-	warnedOfPackets, warnedOfStreams, warnedOfUnverified atomic.Bool
-
-	packetLedgers ledger.Set // those of the layers, or those that the first packet has shown
-	searched      bool
+	tracedName, warnedOfPackets, warnedOfStreams atomic.Bool // see names.go
 
 	// Each of these has one place for every use that may be under way.
 	dialing  chan struct{} // streams to other members
@@ -130,7 +125,7 @@ type portConfig struct {
 func newPort(cfg portConfig, l *layers, h handler, sources *directory.Sources, g *goroutines, clock stopwatch, c *Counters) *port {
 	share := max(cfg.streams/streamShare, 1)
 	return &port{
-		goroutines: g, cfg: cfg, layers: l, handler: h, sources: sources, clock: clock, counters: c, packetLedgers: l.ledgers,
+		goroutines: g, cfg: cfg, layers: l, handler: h, sources: sources, clock: clock, counters: c,
 
 		rates:      newRateLimits(cfg.rates),
 		compressor: compress.New(),

@@ -26,7 +26,7 @@ const leaveTime = 6 * time.Second
 
 // gcPercent limits the garbage that busy clients leave, which would otherwise
 // double the memory of a small container. The node itself hardly allocates.
-const gcPercent = 50
+const gcPercent = 25
 
 func agentCommand(c *call) func(context.Context, []string) error {
 	o := newOptions(c.flags)

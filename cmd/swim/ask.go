@@ -52,6 +52,9 @@ func joinCommand(c *call) func(context.Context, []string) error {
 		if err := want(args, 1, -1, "join ADDRESS..."); err != nil {
 			return err
 		}
+		if slices.Contains(args, "") {
+			c.warn("an empty address is ignored; look for an unset variable")
+		}
 		return c.do(ctx, "/v1/join", control.Join{Seeds: args})
 	}
 }

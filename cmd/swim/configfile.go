@@ -67,6 +67,9 @@ func settingsOf(field textfile.Field) (settings []setting, err error) {
 		if err := json.Unmarshal(field.Value, &values); err != nil {
 			return nil, err
 		}
+		if len(values) == 0 && s.name == "http-hosts" {
+			return nil, errors.New("the list is empty; name a host, or remove the field to answer any")
+		}
 	}
 	for _, value := range values {
 		if s.value, s.bare, err = scalar(value); err != nil {

@@ -72,7 +72,7 @@ func TestGapsAreCountedByChannel(t *testing.T) {
 func TestStalledReadersShareOneBudget(t *testing.T) {
 	effort.Slow(t)
 	const stalled = 18
-	f, payload := &newPost(nil, "", "").feed, control.Payload{Text: new(strings.Repeat("x", 1<<20))}
+	f, payload := &newPost(nil, "", "").feed, control.Payload{Text: []byte(strings.Repeat("x", 1<<20))}
 	healthy, _ := f.subscribe(nil, func() { t.Error("the healthy reader is disconnected") })
 	var disconnected []int
 	for i := range stalled {

@@ -55,6 +55,7 @@ func TestInvalidRequests(t *testing.T) {
 			{query + `"timeout":2}`, 400, "means 2ns"},
 			{query + `"timeout":"2s"}`, 400, "nanoseconds"},
 			{query + `"tags":{"role":"db"}}`, 400, `["role", "db"]`},
+			{query + `"tags":["",""]}`, 400, "unset variables"},
 			{query + `"to":"lib"}`, 400, "a list of strings"},
 			{query + `"to":[1]}`, 400, "a list of strings"},
 			{query + `"payload":1}`, 400, "write a string"},

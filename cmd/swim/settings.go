@@ -47,6 +47,7 @@ type sources struct {
 	values       map[string]flag.Value // of all flags, by name
 	given, filed []setting             // on the command line, and in the file
 	warnings     []warning
+	runsSecured  bool // at a reload: the agent has started with a key or TLS
 }
 
 // warning is about a setting that may be a mistake. Earlier versions accepted
@@ -142,6 +143,7 @@ func (o *options) reread() (next *options, err error) {
 	f.Bool("json", false, "")
 	f.Duration("timeout", time.Second, "")
 	next = newOptions(f)
+	next.runsSecured = o.secured()
 	for _, s := range o.given {
 		_ = f.Set(s.name, s.value) // it was accepted at the start
 	}
@@ -177,7 +179,9 @@ func (o *options) merge() error {
 	for _, s := range slices.Concat(o.given, o.filed) {
 		switch {
 		case !s.void():
-		case o.keyFile == "" && o.transport != "tls":
+		case !o.secured() && o.runsSecured:
+			o.warnAlways(s.name, "-"+s.name+" is empty: after a restart, nothing is encrypted with a key", unset)
+		case !o.secured():
 			o.warnAlways(s.name, "-"+s.name+" is empty: nothing is encrypted with a key", unset)
 		default:
 			o.warnAlways(s.name, "an empty setting is ignored", unset)
@@ -186,13 +190,15 @@ func (o *options) merge() error {
 	return nil
 }
 
+func (o *options) secured() bool { return o.keyFile != "" || o.transport == "tls" }
+
 // unset is the remedy for an empty setting.
 const unset = "look for an unset variable, or leave the flag out"
 
 // reviewScripts warns if o has scripts, and the agent that runs with the given
 // options authenticates no member. A reload can add scripts, but no key.
 func (o *options) reviewScripts(running *options) {
-	if (len(o.handlers) > 0 || running.onEvent != "") && running.keyFile == "" && running.transport != "tls" {
+	if (len(o.handlers) > 0 || running.onEvent != "") && !running.secured() {
 		o.warnAlways("key-file", "scripts without a key: any user of this host, and any host that reaches the agent, can run its handlers",
 			"start all agents with -key-file or -transport tls")
 	}

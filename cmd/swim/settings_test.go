@@ -137,6 +137,7 @@ func TestSettingsAreRefused(t *testing.T) {
 		{"-seeds a;b", "", `-seeds: "a;b" looks like several seeds; put commas between them`},
 		{"-snapshot -key-file=k", "", "-snapshot has no value"},
 		{"-bind 7946", "", `-bind: "7946"`},
+		{"", `{"http-hosts": []}`, "the list is empty"},
 		{"-http-hosts=", "", "unset variable"},
 		{"-http-hosts *.example.com", "", "is no host"},
 		{"-http-hosts http://a", "", "is no host"},

@@ -41,6 +41,11 @@ func (q *Query) check() error {
 	case q.Timeout > 0 && q.Timeout < minTimeout:
 		return Invalid("the timeout %d means %[1]v, and the minimum is %v; write %s", q.Timeout, minTimeout, durationForm)
 	}
+	for pair := range slices.Chunk(q.Tags, 2) {
+		if pair[0]+pair[1] == "" { // it would select all members
+			return Invalid("a tag has neither key nor value; look for unset variables")
+		}
+	}
 	return q.Payload.check()
 }
 

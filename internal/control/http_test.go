@@ -11,22 +11,24 @@ import (
 func TestReadKeepsPayloads(t *testing.T) {
 	const refused = "refused"
 	for body, want := range map[string]string{
-		``:                                         "",
-		`{"payload": "Zürich"} `:                   "Zürich",
-		`{"payload": "\u0000\ufffd"}`:              "\x00\ufffd",
-		`{"payload": "\ud83d\ude00"}`:              "😀",
-		`{"payload": "\\ud83d"}`:                   `\ud83d`,
-		`{"payloadBase64": "H4v/AA=="}`:            "\x1f\x8b\xff\x00",
-		"{\"payload\": \"\x8b\"}":                  refused,
-		`{"payload": "\udc8b"}`:                    refused, // Python's surrogateescape
-		`{"payload": "\\\ud83d"}`:                  refused,
-		`{"payload": "\ud83d \ude00"}`:             refused,
-		`{"payload": "\ude00\ud83d"}`:              refused,
-		`{"payloadBase64": "not base 64"}`:         refused,
-		`{"payload": "", "payloadBase64": "YQ=="}`: refused,
-		`{"payload": "a", "payloadBase64": ""}`:    refused,
-		`{"payload": "a"}{"payload": "b"}`:         refused,
-		`{"payloads": "a"}`:                        refused,
+		``:                                           "",
+		`{"payload": "Zürich"} `:                     "Zürich",
+		`{"payload": "\u0000\ufffd"}`:                "\x00\ufffd",
+		`{"payload": "\ud83d\ude00"}`:                "😀",
+		`{"payload": "\\ud83d"}`:                     `\ud83d`,
+		`{"payloadBase64": "H4v/AA=="}`:              "\x1f\x8b\xff\x00",
+		"{\"payload\": \"\x8b\"}":                    refused,
+		`{"payload": "\udc8b"}`:                      refused, // Python's surrogateescape
+		`{"payload": "\\\ud83d"}`:                    refused,
+		`{"payload": "\ud83d \ude00"}`:               refused,
+		`{"payload": "\ude00\ud83d"}`:                refused,
+		`{"payloadBase64": "not base 64"}`:           refused,
+		`{"payload": "", "payloadBase64": "YQ=="}`:   refused,
+		`{"payload": "a", "payloadBase64": ""}`:      refused,
+		`{"payload": "a"}{"payload": "b"}`:           refused,
+		`{"payload": null, "payloadBase64": "YQ=="}`: "a",
+		`{"payload": [97]}`:                          refused,
+		`{"payloads": "a"}`:                          refused,
 	} {
 		got := refused
 		r, err := read[Reply](httptest.NewRequest("POST", "/", strings.NewReader(body)), &share{of: new(budget)})

@@ -10,33 +10,42 @@ import (
 // Payload is bytes in JSON, whose strings hold only text. It has one of its
 // fields, so that no reader takes a changed text for the payload.
 type Payload struct {
-	Text   *string `json:"payload,omitempty"`
-	Base64 []byte  `json:"payloadBase64,omitempty"`
+	Text   text   `json:"payload,omitzero"`
+	Base64 []byte `json:"payloadBase64,omitempty"`
 }
 
-// NewPayload returns b as text if it is UTF-8.
+// text is a string in JSON, or nil for none. As bytes, a payload needs no further
+// copy.
+type text []byte
+
+func (t text) MarshalText() ([]byte, error) { return t, nil }
+
+func (t *text) UnmarshalText(b []byte) error {
+	*t = append(text{}, b...)
+	return nil
+}
+
+// NewPayload returns b as text if it is UTF-8. It retains b.
 func NewPayload(b []byte) Payload {
-	if !utf8.Valid(b) {
+	switch {
+	case !utf8.Valid(b):
 		return Payload{Base64: b}
+	case b == nil:
+		return Payload{Text: text{}}
 	}
-	return Payload{Text: new(string(b))}
+	return Payload{Text: b}
 }
 
 // Bytes returns the payload.
 func (p Payload) Bytes() []byte {
 	if p.Text != nil {
-		return []byte(*p.Text)
+		return p.Text
 	}
 	return p.Base64
 }
 
 // Len returns the number of bytes.
-func (p Payload) Len() int {
-	if p.Text != nil {
-		return len(*p.Text)
-	}
-	return len(p.Base64)
-}
+func (p Payload) Len() int { return len(p.Bytes()) }
 
 func (p Payload) check() error {
 	if p.Text != nil && p.Base64 != nil {

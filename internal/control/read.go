@@ -23,14 +23,19 @@ const (
 	// up in a goroutine, which takes about seedBytes.
 	maxSeeds  = 1024
 	seedBytes = 4 << 10
-	// maxBodiesBytes is the maximum size of all requests under way.
+	// maxBodiesBytes is the maximum size of all requests under way. A further
+	// one waits up to bodyPatience, since a burst of broadcasts is usual.
 	maxBodiesBytes = 16 << 20
+	bodyPatience   = 10 * time.Second
 )
 
 // bodies belongs to the process, as its memory does.
-var bodies = budget{limit: maxBodiesBytes}
+var bodies = budget{limit: maxBodiesBytes, patience: bodyPatience}
 
-var errBodiesFull = Busy("the requests under way have reached their limit of %d MiB; retry, and send fewer at once", maxBodiesBytes>>20)
+var (
+	errBodiesFull = Busy("the requests under way have reached their limit of %d MiB; retry, and send fewer at once", maxBodiesBytes>>20)
+	errIncomplete = Invalid("the request is incomplete; send all of its body at once")
+)
 
 // read returns a valid request as it was written, or an [Error]. An empty body
 // is an empty object.
@@ -47,7 +52,7 @@ func read[T any](r *http.Request, memory *share) (*T, error) {
 	switch values := countValues(body); {
 	case values > maxValues:
 		err = Invalid("the request has %d values in its lists and objects; the maximum is %d", values, maxValues)
-	case !memory.grow(values * entryBytes):
+	case values*entryBytes > freeBytes && !memory.grow(values*entryBytes):
 		err = errBodiesFull
 	case len(body) > 0:
 		err = decode(body, request)
@@ -69,7 +74,7 @@ func readBody(r *http.Request, limit int, memory *share) (body []byte, err error
 		case err == io.EOF:
 			return body, nil
 		case err != nil:
-			return nil, Invalid("the request is incomplete: %w", err)
+			return nil, errIncomplete
 		case len(body) == cap(body):
 			size := min(max(int(r.ContentLength), 2*len(body)), limit) + 1
 			if !memory.grow(size - len(body)) {

@@ -81,13 +81,15 @@ func (s *server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	c, response := r.Context().Value(connKey{}).(*conn), http.NewResponseController(w)
 	c.hasRequest.Store(true)
 	_ = response.EnableFullDuplex() // or a refusal would wait for the body
-	if r.URL.Path == "/livez" || r.URL.Path == "/readyz" {
+	switch full := s.begin(r.URL.Path); {
+	case full == nil:
+		s.serveAdmitted(w, r, c)
+	case isHealthCheck(r):
 		s.handler.ServeHTTP(w, r) // c stays in the lobby, which limits these
-	} else if c.lobby.remove(c) {
-		s.serveLimited(w, r)
-		c.lobby.add(c)
-	} else {
-		panic(http.ErrAbortHandler) // the lobby has just refused c
+	default:
+		s.logRefusal(full)
+		w.Header().Set("Connection", "close")
+		Respond(w, nil, full)
 	}
 	if r.ContentLength != 0 {
 		// Many clients read no response until they have written all of the body.
@@ -98,30 +100,41 @@ func (s *server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-func (s *server) serveLimited(w http.ResponseWriter, r *http.Request) {
-	path := r.URL.Path
-	if err := s.begin(path); err != nil {
-		s.logRefusal(err)
-		w.Header().Set("Connection", "close")
-		Respond(w, nil, err)
-		return
+func isHealthCheck(r *http.Request) bool { return r.URL.Path == "/livez" || r.URL.Path == "/readyz" }
+
+func (s *server) serveAdmitted(w http.ResponseWriter, r *http.Request, c *conn) {
+	defer s.end(r.URL.Path)
+	if !c.lobby.remove(c) {
+		panic(http.ErrAbortHandler) // the lobby has just refused c
 	}
-	defer s.end(path)
-	if slots := s.documents[path]; slots != nil {
+	defer c.lobby.add(c)
+	if r.Method != http.MethodPost && !isHealthCheck(r) {
+		// Package http notices that a client has gone only after the body.
+		if _, err := io.Copy(io.Discard, r.Body); err != nil {
+			Respond(w, nil, errIncomplete)
+			return
+		}
+	}
+	if slots := s.documents[r.URL.Path]; slots != nil {
 		// The request's context is no reason to give up: it also ends if a
 		// client has only closed its side for writing, as nc does.
 		slots <- struct{}{}
 		defer func() { <-slots }()
-		w = timedWriter{w}
+		w = &timedWriter{ResponseWriter: w}
 	}
 	s.handler.ServeHTTP(w, r)
 }
 
 // timedWriter frees the slot of a client that does not read its document.
-type timedWriter struct{ http.ResponseWriter }
+type timedWriter struct {
+	http.ResponseWriter
+	begun sync.Once
+}
 
-func (w timedWriter) Write(p []byte) (int, error) {
-	_ = http.NewResponseController(w.ResponseWriter).SetWriteDeadline(time.Now().Add(documentTime))
+func (w *timedWriter) Write(p []byte) (int, error) {
+	w.begun.Do(func() {
+		_ = http.NewResponseController(w.ResponseWriter).SetWriteDeadline(time.Now().Add(documentTime))
+	})
 	return w.ResponseWriter.Write(p)
 }
 

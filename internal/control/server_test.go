@@ -93,7 +93,7 @@ func TestStreamsAreLimited(t *testing.T) {
 		var last net.Conn
 		for _, path := range []string{"/stream/a", "/stream/b"} {
 			for range MaxPerPath {
-				last = r.send(get(path))
+				last = r.send("GET " + path + " HTTP/1.1\r\nHost: a\r\nContent-Length: 2\r\n\r\n{}")
 				r.expect(last, 200, "")
 			}
 			r.expect(r.send(get(path)), 429, "for this path")
@@ -144,11 +144,16 @@ func TestBodiesAreLimited(t *testing.T) {
 	withServer(t, func(r rig) {
 		r.expect(r.send(post(MaxRequestBytes+1)), 400, "too large")
 		stalled := r.send(post(MaxRequestBytes))
-		r.expect(r.send(post(MaxRequestBytes)), 429, "16 MiB")
+		refused := r.send(post(MaxRequestBytes))
+		time.Sleep(bodyPatience)
+		r.expect(refused, 429, "16 MiB")
 		chunked := "POST /answer HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: chunked\r\n\r\n11\r\n" + `{"payload":"abc"}` + "\r\n0\r\n\r\n"
 		r.expect(r.send(chunked), 200, "3")
-		time.Sleep(requestTime)
+		time.Sleep(requestTime - bodyPatience - time.Second)
+		waiting := r.send(post(3<<20+2*freeBytes) + "x" + strings.Repeat(" ", 3<<20+2*freeBytes-1))
+		time.Sleep(time.Second)
 		r.expect(stalled, 400, "incomplete")
+		r.expect(waiting, 400, "not valid JSON")
 	})
 }
 

@@ -41,6 +41,7 @@ spec:
           # The kubelet and Prometheus use the IP. Add the name of a Service or an Ingress to -http-hosts.
           args: [agent, -preset=lan, -name=$(POD), -advertise=$(IP), "-seeds=dns:swim.$(NAMESPACE).svc", -key-file=/keys/swim, -http=:7980, "-http-hosts=$(IP),localhost,127.0.0.1", -log=json]
           env:
+            - {name: GOMEMLIMIT, value: 100MiB} # raise it with the limit below
             - {name: POD, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
             - {name: IP, valueFrom: {fieldRef: {fieldPath: status.podIP}}}
             - {name: NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}

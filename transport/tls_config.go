@@ -106,7 +106,7 @@ func checkRenewal(c *tls.Config) error {
 	case c.GetCertificate == nil && !slices.ContainsFunc(c.Certificates, whole):
 		return fmt.Errorf("%w: TLS.Certificates has no certificate with a key: check the error of loading it", errConfig)
 	case authorities(c.RootCAs, c.ClientCAs).Equal(x509.NewCertPool()):
-		return fmt.Errorf("%w: TLS has an empty pool of authorities: check the result of AppendCertsFromPEM", errConfig)
+		return fmt.Errorf("%w: TLS has an empty pool of authorities: check that its file has a certificate", errConfig)
 	}
 	return nil
 }

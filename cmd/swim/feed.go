@@ -36,24 +36,15 @@ type feed struct {
 	bytes   int // the memory of the lines that readers hold
 }
 
-// feedLine is a broadcast or a gap, encoded once for all readers.
+// feedLine is a broadcast or a gap that readers share.
 type feedLine struct {
-	control.Received // without the payload
-	payloadBytes     int
-	json             []byte
-	holders          int
-}
-
-func newFeedLine(b *control.Received) *feedLine {
-	l := &feedLine{Received: *b, payloadBytes: b.Len()}
-	l.json, _ = control.Line(b) // it has only text, numbers and the present time
-	l.Payload = control.Payload{}
-	return l
+	*control.Received
+	holders int
 }
 
 func (l *feedLine) memory() int {
 	const fields = 256
-	return len(l.json) + fields
+	return l.Len() + fields
 }
 
 // reader has what one program has yet to read. If that is too much, the oldest
@@ -79,12 +70,12 @@ func (f *feed) publish(b *control.Received) {
 			continue
 		}
 		if l == nil {
-			l = newFeedLine(b)
+			l = &feedLine{Received: b}
 			f.makeRoom(l.memory())
 			f.bytes += l.memory()
 		}
 		l.holders++
-		r.unread, r.bytes = append(r.unread, l), r.bytes+l.payloadBytes
+		r.unread, r.bytes = append(r.unread, l), r.bytes+l.Len()
 		for len(r.unread) > maxUnread || r.bytes > f.maxBytes && len(r.unread) > 1 {
 			f.dropOldest(r)
 		}
@@ -120,7 +111,7 @@ func (f *feed) makeRoom(bytes int) {
 
 func (f *feed) dropOldest(r *reader) {
 	l := r.shift()
-	r.lose(&l.Received)
+	r.lose(l.Received)
 	f.release(l)
 }
 
@@ -139,15 +130,15 @@ func (f *feed) release(l *feedLine) {
 
 // next returns the next line for r, or nil if there is none now. The previous
 // line must have been written.
-func (f *feed) next(r *reader) (line []byte) {
+func (f *feed) next(r *reader) (line *control.Received) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	switch f.endWrite(r); {
 	case len(r.gaps) > 0:
-		line, r.gaps = newFeedLine(r.gaps[0]).json, r.gaps[1:]
+		line, r.gaps = r.gaps[0], r.gaps[1:]
 	case len(r.unread) > 0:
 		r.writing = r.shift()
-		line = r.writing.json
+		line = r.writing.Received
 	}
 	return line
 }
@@ -178,7 +169,7 @@ func (f *feed) unsubscribe(r *reader) {
 func (r *reader) shift() *feedLine {
 	l := r.unread[0]
 	r.unread[0] = nil
-	r.unread, r.bytes = r.unread[1:], r.bytes-l.payloadBytes
+	r.unread, r.bytes = r.unread[1:], r.bytes-l.Len()
 	return l
 }
 

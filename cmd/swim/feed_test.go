@@ -1,20 +1,13 @@
 package main
 
 import (
-	"encoding/json"
 	"fmt"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/swim-go/swim/internal/control"
-	"github.com/swim-go/swim/internal/effort"
 )
-
-func nextOf(f *feed, r *reader) (line *control.Received) {
-	_ = json.Unmarshal(f.next(r), &line) // nil at the end
-	return line
-}
 
 // Neither tiny broadcasts nor those of many senders grow a reader without bound,
 // and each is counted.
@@ -26,7 +19,7 @@ func TestGapsAreBounded(t *testing.T) {
 		f.publish(&control.Received{From: fmt.Sprint(i / 2), Missed: 5 * (i % 2)})
 	}
 	lines, total := 0, 0
-	for line := nextOf(f, r); line != nil; line = nextOf(f, r) {
+	for line := f.next(r); line != nil; line = f.next(r) {
 		lines, total = lines+1, total+max(line.Missed, 1)
 	}
 	if lines != maxUnread+maxGaps+1 || total != (lost+maxUnread)*3 {
@@ -36,18 +29,17 @@ func TestGapsAreBounded(t *testing.T) {
 
 // With a high -payload-bytes, one broadcast can exceed what waits for a reader.
 func TestReaderGetsAnyOneBroadcast(t *testing.T) {
-	effort.Slow(t)
 	f := &newPost(nil, "", "").feed
 	r, _ := f.subscribe(nil, nil)
 	f.publish(&control.Received{Payload: control.Payload{Base64: make([]byte, maxUnreadBytes+1)}})
-	if line := nextOf(f, r); line.Missed != 0 {
+	if line := f.next(r); line.Missed != 0 {
 		t.Errorf("missed: %s", line.Reason)
 	}
 	f.next(r) // the line has been written
 	for range 3 {
 		f.publish(&control.Received{Payload: control.Payload{Base64: make([]byte, maxUnreadBytes/2)}})
 	}
-	if line := nextOf(f, r); line.Missed != 1 {
+	if line := f.next(r); line.Missed != 1 {
 		t.Errorf("of three halves of the limit, %d were missed", line.Missed)
 	}
 }
@@ -59,7 +51,7 @@ func TestGapsAreCountedByChannel(t *testing.T) {
 		f.publish(&control.Received{From: "ada", Channel: channel, Payload: control.NewPayload([]byte("x"))})
 	}
 	got := ""
-	for line := nextOf(f, r); line != nil; line = nextOf(f, r) {
+	for line := f.next(r); line != nil; line = f.next(r) {
 		got += fmt.Sprint(line.Channel, line.Missed, " ")
 	}
 	if got != "a2 b1 c0 " {
@@ -70,7 +62,6 @@ func TestGapsAreCountedByChannel(t *testing.T) {
 // Readers of different channels stop within their first lines. Together they hold
 // no more than one budget, and the reader that keeps up misses nothing.
 func TestStalledReadersShareOneBudget(t *testing.T) {
-	effort.Slow(t)
 	const stalled = 18
 	f, payload := &newPost(nil, "", "").feed, control.Payload{Text: []byte(strings.Repeat("x", 1<<20))}
 	healthy, _ := f.subscribe(nil, func() { t.Error("the healthy reader is disconnected") })
@@ -83,7 +74,7 @@ func TestStalledReadersShareOneBudget(t *testing.T) {
 			if j == 0 {
 				f.next(r)
 			}
-			if len(f.next(healthy)) < payload.Len() || f.bytes > maxFeedBytes {
+			if f.next(healthy).Len() < payload.Len() || f.bytes > maxFeedBytes {
 				t.Fatalf("the healthy reader has a gap, or %d bytes are too many", f.bytes)
 			}
 		}

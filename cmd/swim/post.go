@@ -149,7 +149,7 @@ func (p *post) serveBroadcasts(w http.ResponseWriter, r *http.Request) {
 			return
 		}
 		for line := p.feed.next(reader); line != nil; line = p.feed.next(reader) {
-			if !out.WriteLine(line) {
+			if !out.WriteReceived(line) {
 				return
 			}
 		}

@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"strconv"
 	"time"
+	"unicode/utf8"
 
 	"github.com/swim-go/swim"
 )
@@ -41,10 +42,10 @@ type Failure struct {
 	Error string `json:"error"`
 }
 
-// Line returns a value as a line of JSON that is safe to print.
-func Line(value any) ([]byte, error) {
-	line, err := json.Marshal(value)
-	return append(escape(line), '\n'), err
+// line returns a value as a line of JSON that is safe to print.
+func line(value any) ([]byte, error) {
+	encoded, err := json.Marshal(value)
+	return append(escape(encoded), '\n'), err
 }
 
 // Respond writes a value or an error as JSON.
@@ -53,7 +54,7 @@ func Respond(w http.ResponseWriter, value any, err error) {
 	if err != nil {
 		status, value = statusOf(err), Failure{err.Error()}
 	}
-	body, err := Line(value)
+	body, err := line(value)
 	if err != nil {
 		Respond(w, nil, Errorf(http.StatusInternalServerError, "the response cannot be encoded: %w; please report this bug", err))
 		return
@@ -154,12 +155,36 @@ func NewLines(w http.ResponseWriter) *Lines {
 
 // Write returns false if the client has gone.
 func (l *Lines) Write(value any) bool {
-	line, err := Line(value)
-	return err == nil && l.WriteLine(line)
+	return NewEncoder(l.w).Encode(value) == nil && l.control.Flush() == nil
 }
 
-// WriteLine is Write for a result of [Line].
-func (l *Lines) WriteLine(line []byte) bool {
-	_, err := l.w.Write(line)
-	return err == nil && l.control.Flush() == nil
+// WriteReceived is Write for a broadcast. It encodes the payload in pieces, or
+// each slow reader would hold a copy of up to six times its size.
+func (l *Lines) WriteReceived(r *Received) bool {
+	const pieceBytes = 3 << 10 // a multiple of 3 needs no padding in base 64
+	if r.Len() <= pieceBytes {
+		return l.Write(r)
+	}
+	field := "payload"
+	if r.Text == nil {
+		field = "payloadBase64"
+	}
+	head, _ := line(Received{At: r.At, From: r.From, Channel: r.Channel})
+	_, err := fmt.Fprintf(l.w, `%s,%q:"`, head[:len(head)-len("}\n")], field)
+	for rest := r.Bytes(); len(rest) > 0 && err == nil; {
+		var quoted []byte
+		n := min(len(rest), pieceBytes)
+		if r.Text == nil {
+			quoted, _ = json.Marshal(rest[:n])
+		} else {
+			for n < len(rest) && !utf8.RuneStart(rest[n]) {
+				n++
+			}
+			quoted, _ = json.Marshal(text(rest[:n]))
+		}
+		_, err = l.w.Write(escape(quoted[1 : len(quoted)-1]))
+		rest = rest[n:]
+	}
+	_, end := l.w.Write([]byte("\"}\n"))
+	return err == nil && end == nil && l.control.Flush() == nil
 }

@@ -80,3 +80,15 @@ func TestValueThatCannotBeEncodedIsAnError(t *testing.T) {
 		t.Error(w.Code, w.Body)
 	}
 }
+
+func TestPiecesMakeTheSameLine(t *testing.T) {
+	for _, unit := range []string{"x", "\xff", "😀\u202e\x00\"<ü\\"} {
+		for _, times := range []int{0, 3072, 3073, 10_000} {
+			r := &Received{From: "\x7f", Channel: "c", Payload: NewPayload([]byte(strings.Repeat(unit, times)))}
+			whole, pieces := httptest.NewRecorder(), httptest.NewRecorder()
+			if !NewLines(whole).Write(r) || !NewLines(pieces).WriteReceived(r) || whole.Body.String() != pieces.Body.String() {
+				t.Errorf("%d times %q: %.200s", times, unit, pieces.Body)
+			}
+		}
+	}
+}

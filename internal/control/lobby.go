@@ -155,7 +155,7 @@ func (c *conn) Read(p []byte) (int, error) {
 // connection has been refused before.
 func (c *conn) refuse(limit error) {
 	c.refusal.Do(func() {
-		body, _ := Line(Failure{limit.Error()})
+		body, _ := line(Failure{limit.Error()})
 		var whole bytes.Buffer
 		_ = (&http.Response{
 			ProtoMajor: 1, ProtoMinor: 1, StatusCode: statusOf(limit), Close: true,

@@ -20,6 +20,8 @@
 //	go run . heal -for 2m      the halves of a cluster reunite after a cut
 //	go run . idle              the traffic and the processor time of a cluster without changes
 //	go run . proxy             the proxies in front of members restart, and no member fails
+//	go run . jam               a host vanishes, and each packet for it stalls the Transport; in
+//	                           virtual time, with more cases under "jam -- -help"
 //
 // It starts real processes, and Go has to be installed. A command fails if its
 // target is missed. Anyaddr, outage, heal, idle and proxy make network namespaces,
@@ -51,6 +53,7 @@ var commands = map[string]func(options) error{
 	"suites": suites, "rules": rules, "callbacks": callbacks, "metrics": metrics, "sequences": sequences,
 	"mixed": mixed, "rolling": rolling, "stall": stall, "survivor": survivor, "anyaddr": anyAddress, "loss": loss,
 	"versions": versions, "crash": crash, "many": many, "outage": outage, "heal": heal, "idle": idle, "proxy": proxy,
+	"jam": jam,
 }
 
 func main() {

@@ -87,3 +87,20 @@ func callbacks(options) error {
 	fmt.Printf("the program prints the same %d lines over both\n", strings.Count(outputs[0], "\n"))
 	return nil
 }
+
+// jam runs testdata/jam, which gets the arguments.
+func jam(o options) error {
+	args := []string{"test", "-modfile=" + original.modfile, "-v", "-count=1", "-timeout=0", "./testdata/jam", "-args"}
+	if o.n > 0 {
+		args = append(args, fmt.Sprint("-n=", o.n))
+	}
+	if o.trials > 0 {
+		args = append(args, fmt.Sprint("-trials=", o.trials))
+	}
+	if o.watch > 0 {
+		args = append(args, fmt.Sprint("-watch=", o.watch))
+	}
+	test := exec.Command("go", append(args, o.arguments...)...)
+	test.Stdout, test.Stderr = os.Stdout, os.Stderr
+	return test.Run()
+}

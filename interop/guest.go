@@ -1,7 +1,9 @@
 package interop
 
 import (
+	"context"
 	"errors"
+	"net"
 	"time"
 
 	"github.com/swim-go/swim/internal/unwrap"
@@ -38,6 +40,14 @@ const skipTime = 50 * time.Millisecond
 // the callback may wait for it, or for a lock of a user that does. So there is
 // one call at a time, and without an answer the ping is sent.
 func (t *Transport) SkipsStreamPing(name string) bool {
+	skips := t.awaitSkip(name)
+	if !skips && t.sparing() != nil {
+		t.probed.Store(new(name))
+	}
+	return skips
+}
+
+func (t *Transport) awaitSkip(name string) bool {
 	if t.cfg.Callbacks.SkipStreamPing == nil || !t.skipping.CompareAndSwap(false, true) {
 		return false
 	}
@@ -53,6 +63,17 @@ func (t *Transport) SkipsStreamPing(name string) bool {
 	case <-time.After(skipTime):
 		return false
 	}
+}
+
+// dial opens a stream of the node. Sparing sockets may send no packets meanwhile,
+// so the dial for a ping gets only the time of its probe, as in memberlist.
+func (t *Transport) dial(ctx context.Context, to string) (net.Conn, error) {
+	if name := t.probed.Load(); name != nil && *name == t.sources.name(to) && t.probed.CompareAndSwap(name, nil) {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, t.host.ProbeInterval)
+		defer cancel()
+	}
+	return t.sockets.DialStream(ctx, to)
 }
 
 func (t *Transport) skipsStreamPing(name string) bool {

@@ -164,7 +164,25 @@ func (t *Transport) Responds(ctx context.Context, m wire.Member, stream bool) bo
 		return false
 	}
 	t.sources.add(m.Addr, m.Name) // for sockets that need the name
-	if stream {
+	if s := t.sparing(); s != nil {
+		switch socket, rejected := s.DialSpare(ctx, m.Addr); {
+		case socket != nil:
+			err := t.roundTripOver(ctx, socket, ping, func(conn *metered) error {
+				_, _, err := t.readAck(conn, seq)
+				return err
+			})
+			// If its probes use no stream, it would fail again unless a packet
+			// arrives too.
+			if err != nil || !t.skipsStreamPing(m.Name) {
+				return err == nil
+			}
+		case rejected && t.knows(m.Name):
+			// A firewall may reject only streams. Packets are tried for as long
+			// as memberlist gossips to the dead.
+		default:
+			return false
+		}
+	} else if stream {
 		if t.skipsStreamPing(m.Name) {
 			return false
 		}

@@ -3,6 +3,7 @@ package interop
 import (
 	"cmp"
 	"context"
+	"net"
 
 	"github.com/swim-go/swim/wire"
 )
@@ -14,6 +15,11 @@ func (t *Transport) roundTrip(ctx context.Context, to string, request []byte, re
 	if err != nil {
 		return err
 	}
+	return t.roundTripOver(ctx, socket, request, read)
+}
+
+// roundTripOver is roundTrip over an open stream, which it closes.
+func (t *Transport) roundTripOver(ctx context.Context, socket net.Conn, request []byte, read func(*metered) error) (err error) {
 	conn := t.meter(socket)
 	defer conn.Close()
 	defer context.AfterFunc(ctx, func() { _ = conn.Close() })()

@@ -150,7 +150,7 @@ func (t *Transport) DialStream(ctx context.Context, to string) (net.Conn, error)
 	if err := t.met(); err != nil {
 		return nil, err
 	}
-	socket, err := t.sockets.DialStream(ctx, to)
+	socket, err := t.dial(ctx, to)
 	if err != nil {
 		return nil, err
 	}

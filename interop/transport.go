@@ -47,7 +47,8 @@ type Transport struct {
 	payloads longPayloads
 
 	questions questions
-	skipping  atomic.Bool // see SkipsStreamPing
+	skipping  atomic.Bool            // see SkipsStreamPing
+	probed    atomic.Pointer[string] // the member whose next stream is for a ping
 
 	streamBytes atomic.Int64 // see maxSharedBytes
 
@@ -116,8 +117,17 @@ func (t *Transport) Pace() guest.Pace {
 		SuspicionMaxMult: cmp.Or(t.cfg.SuspicionMaxMult, 6),
 		ForgetAfter:      cmp.Or(t.cfg.ForgetAfter, 30*time.Second),
 		Watches:          t.cfg.DirectPackets || t.cfg.datagrams(),
+		FewPackets:       t.sparing() != nil,
 		StateBytes:       cmp.Or(t.cfg.StateBytes, guest.MaxStateBytes),
 	}
+}
+
+// sparing returns the sockets if they need few packets, and otherwise nil.
+func (t *Transport) sparing() guest.Sparing {
+	if s, ok := t.sockets.(guest.Sparing); ok && !t.cfg.datagrams() {
+		return s
+	}
+	return nil
 }
 
 // Addr returns the address at which other members reach this transport.

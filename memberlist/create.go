@@ -129,6 +129,8 @@ func (m *Memberlist) open() (s *sockets, long bool, err error) {
 		NodeAwareTransport: aware, addr: net.JoinHostPort(ip.String(), strconv.Itoa(port)),
 		timeout: cmp.Or(max(c.TCPTimeout, 0), defaultTCPTimeout), metrics: m.metrics, closed: make(chan struct{}),
 		writes: make(chan struct{}, maxWrites), writeTime: max(c.ProbeTimeout/10, 10*time.Millisecond),
+		spare:  spareDials{timeout: max(c.ProbeTimeout/2, minSpareTime), fastest: make(map[string]time.Duration)},
+		late:   make(map[string]int),
 		nameAt: func(addr string) string { return m.wire.NameAt(addr) },
 	}, len(ip) == net.IPv6len && ip.To4() != nil, nil
 }

@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/swim-go/swim"
 	"github.com/swim-go/swim/interop"
 )
 
@@ -38,16 +39,18 @@ func (c *Config) broadcastInterval() time.Duration {
 
 // sendBroadcasts sends a packet of broadcasts to each of some members. It returns
 // false if there was nothing to send.
-func (m *Memberlist) sendBroadcasts() bool {
+func (m *Memberlist) sendBroadcasts() bool { return m.sendBroadcastsTo(m.receives) }
+
+func (m *Memberlist) sendBroadcastsTo(wanted func(swim.Member) bool) bool {
 	defer m.metrics.since(time.Now(), "gossip")
-	if m.alone() {
+	if m.lacks(wanted) {
 		return false
 	}
 	messages := m.config.Delegate.GetBroadcasts(interop.PayloadOverhead, m.wire.Room())
 	if len(messages) == 0 {
 		return false
 	}
-	for i, to := range m.pick() {
+	for i, to := range m.pick(wanted) {
 		if i > 0 {
 			messages = m.config.Delegate.GetBroadcasts(interop.PayloadOverhead, m.wire.Room())
 		}
@@ -63,20 +66,32 @@ func (m *Memberlist) sendBroadcasts() bool {
 }
 
 // alone reports whether no other member takes part.
-func (m *Memberlist) alone() bool {
+func (m *Memberlist) alone() bool { return m.lacks(m.isOther) }
+
+// lacks reports whether no member is a wanted one.
+func (m *Memberlist) lacks(wanted func(swim.Member) bool) bool {
 	for member := range m.node.All() {
-		if member.Name != m.local.name {
+		if wanted(member) {
 			return false
 		}
 	}
 	return true
 }
 
-// pick returns up to GossipNodes other members at random.
-func (m *Memberlist) pick() (picked []Address) {
+func (m *Memberlist) isOther(member swim.Member) bool { return member.Name != m.local.name }
+
+// receives reports whether a member gets broadcasts now. Over a custom Transport,
+// packets for a vanished host would pile up. A write that blocks shows such a
+// host; if writes only queue, a suspicion does.
+func (m *Memberlist) receives(member swim.Member) bool {
+	return m.isOther(member) && (m.sockets.Datagrams() || member.State == swim.Alive && !m.sockets.blocked(member.Addr))
+}
+
+// pick returns up to GossipNodes wanted members at random.
+func (m *Memberlist) pick(wanted func(swim.Member) bool) (picked []Address) {
 	seen := 0
 	for member := range m.node.All() {
-		if member.Name == m.local.name {
+		if !wanted(member) {
 			continue
 		}
 		seen++
@@ -96,7 +111,7 @@ func (m *Memberlist) pick() (picked []Address) {
 // its ack shows that the member has read that far. announce returns false if
 // there are members and none has responded.
 func (m *Memberlist) announce(ctx context.Context) (confirmed bool) {
-	members := m.pick()
+	members := m.pick(m.isOther)
 	results := make(chan error, len(members))
 	for _, to := range members {
 		go func() {
@@ -147,7 +162,7 @@ func (m *Memberlist) sendLast() (pause time.Duration) {
 		return 0
 	}
 	for range maxLastRounds {
-		if m.stopped() || !m.sendBroadcasts() {
+		if m.stopped() || !m.sendBroadcastsTo(m.isOther) { // there is no later round
 			break
 		}
 	}

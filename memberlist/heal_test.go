@@ -411,9 +411,9 @@ func TestTheSearchDoesNotGrowWithTheCluster(t *testing.T) {
 		}
 		time.Sleep(2 * time.Minute)
 		// Probes take two packets for each member and second. Four of the members
-		// ping four failed ones in 5 s.
+		// dial a failed one in 5 s.
 		writes, dials := minute()
-		if search := writes - 16*2*60; search > 2*4*4*12 || dials > 2*4*12 {
+		if search := writes - 16*2*60; search > 16*2 || dials > 4*14 {
 			c.Errorf("the search takes %d packets and %d streams in a minute", search, dials)
 		}
 	})

@@ -305,8 +305,13 @@ func TestPingsOverTCPCanBeTurnedOff(t *testing.T) {
 		simulate(t, func(c *cluster) {
 			all := c.grow(3, noSync, option)
 			all[2].deaf.Store(true)
-			time.Sleep(time.Minute)
-			if off, dials, members := i < 2, all[0].dials.Load(), all[0].NumMembers(); off != (dials == 0) || off != (members == 2) {
+			var dials int64 // before the failure, after which the search dials
+			for range 600 {
+				if time.Sleep(100 * time.Millisecond); all[0].NumMembers() == 3 {
+					dials = all[0].dials.Load()
+				}
+			}
+			if off, members := i < 2, all[0].NumMembers(); off != (dials == 0) || off != (members == 2) {
 				c.Errorf("option %d: %d streams, %d members", i, dials, members)
 			}
 		})

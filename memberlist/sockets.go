@@ -18,9 +18,11 @@ type sockets struct {
 
 	writes    chan struct{} // has a token for each pending write
 	writeTime time.Duration
+	spare     spareDials
 
 	mu    sync.Mutex
-	given []*Address // by the callers of pending calls
+	given []*Address     // by the callers of pending calls
+	late  map[string]int // the number of writes in the background, by address
 
 	close  sync.Once
 	closed chan struct{}
@@ -116,8 +118,28 @@ func (s *sockets) WritePacket(p []byte, to string) error {
 	case err := <-written:
 		return err
 	case <-timer.C:
+		s.countLate(to, 1)
+		go func() {
+			<-written
+			s.countLate(to, -1)
+		}()
 		return nil
 	}
+}
+
+func (s *sockets) countLate(to string, change int) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.late[to] += change; s.late[to] == 0 {
+		delete(s.late, to)
+	}
+}
+
+// blocked reports whether a write to an address goes on in the background.
+func (s *sockets) blocked(to string) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.late[to] > 0
 }
 
 func (s *sockets) DialStream(ctx context.Context, to string) (net.Conn, error) {
@@ -125,14 +147,22 @@ func (s *sockets) DialStream(ctx context.Context, to string) (net.Conn, error) {
 	if end, ok := ctx.Deadline(); ok {
 		timeout = min(timeout, time.Until(end))
 	}
+	return s.dial(ctx, to, timeout, func(time.Duration) {})
+}
+
+// dial opens a stream, and calls ended when the Transport has returned.
+func (s *sockets) dial(ctx context.Context, to string, timeout time.Duration, ended func(took time.Duration)) (net.Conn, error) {
 	// A Transport cannot cancel a dial, and Shutdown must not wait for one.
 	opened, failed, a := make(chan net.Conn), make(chan error, 1), s.address(to)
 	go func() {
+		began := time.Now()
 		conn, err := s.DialAddressTimeout(a, timeout)
-		if err != nil {
+		took := time.Since(began)
+		if ended(took); err != nil {
 			failed <- err
 			return
 		}
+		s.spare.note(to, took)
 		select {
 		case opened <- conn:
 		case <-ctx.Done():

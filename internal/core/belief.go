@@ -137,6 +137,7 @@ func (m *Machine) setState(ref wire.Ref, u *wire.Update, reason protocol.Reason,
 	if u.State == wire.Alive {
 		by = "" // it is no accuser
 		m.noteWitness(ref, from)
+		m.table.setAwaited(ref, false)
 	}
 	seen, private := before, m.privateAfter(ref, &before, u)
 	seen.State = cmp.Or(m.table.row(ref).private, before.State)

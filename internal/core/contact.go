@@ -57,6 +57,7 @@ func (m *Machine) noteMessage(from Path, msg *wire.Message) {
 	sender := m.in.from
 	m.health.NoteMessage(sender, from.Stream)
 	m.table.setRefuses(sender, false)
+	m.table.setAwaited(sender, false)
 	m.in.direct = msg.Kind == protocol.Sync || msg.Kind == protocol.User
 	if m.in.answer = m.isAnswer(from, msg); m.in.answer && m.takesPart(msg) {
 		m.endIsolation()

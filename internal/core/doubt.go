@@ -33,7 +33,7 @@ func (m *Machine) probePeriod() time.Duration { return m.health.Patience(m.Probe
 // pause of either process from counting as a timeout.
 func (m *Machine) directTimeout(ref wire.Ref) time.Duration {
 	timeout := m.ProbeTimeout
-	if r := m.table.row(ref); r.roundTrip != 0 {
+	if r := m.table.row(ref); r.roundTrip != 0 && !m.FewPackets {
 		usual := time.Duration(r.roundTrip+4*r.deviation) * time.Microsecond
 		timeout = min(timeout, max(timeout/minTimeoutShare, 2*usual))
 	}
@@ -223,7 +223,7 @@ func (m *Machine) hearsayGrace(accuser string) (fixed, spread time.Duration) {
 	if accuser == m.cfg.Name {
 		return 0, 0
 	}
-	return m.GossipInterval, m.refutationTime() / 4
+	return m.GossipInterval + m.sparingGrace(), m.refutationTime() / 4
 }
 
 // endOf returns the time at which a suspicion is over. A confirmation makes it
@@ -474,7 +474,7 @@ func (m *Machine) refusalCounts(ref wire.Ref) bool {
 // other member, the loss of two or three packets would then isolate this node
 // and declare that member failed.
 func (m *Machine) pingsAfterRefusal(ref wire.Ref) int {
-	if m.health.Isolated() || m.cfg.OneWay || !m.table.peer(ref) {
+	if m.health.Isolated() || m.cfg.OneWay || m.FewPackets || !m.table.peer(ref) {
 		return 0
 	}
 	return refusalPings / m.table.peers()

@@ -75,6 +75,11 @@ func (m *Machine) pingStream(ref wire.Ref, seq uint32) *wire.Message {
 	return m.newPing(ref, seq, true)
 }
 
+// skipsStream reports whether a member gets a packet in place of such a ping.
+func (m *Machine) skipsStream(ref wire.Ref) bool {
+	return m.cfg.SkipsStreamPing != nil && m.cfg.SkipsStreamPing(m.table.name(ref))
+}
+
 // sendUpdate sends a member an update that gossip does not carry. Where packets
 // seem blocked, it goes over a stream as well.
 func (m *Machine) sendUpdate(to wire.Ref, u wire.Update) {

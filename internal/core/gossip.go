@@ -38,6 +38,8 @@ type gossip struct {
 type gossipDetector interface {
 	gossipTargets(n int, news bool) []wire.Ref
 	blocksPackets(ref wire.Ref) bool
+	gossipsInPings() bool
+	ping(ref wire.Ref, seq uint32)
 	pingStream(ref wire.Ref, seq uint32) *wire.Message
 }
 
@@ -195,6 +197,10 @@ func (g *gossip) sendRound() (bytes int, full bool) {
 		if g.detector.blocksPackets(ref) && !g.FewStreams {
 			g.piggyback(g.detector.pingStream(ref, g.nextSeq()))
 			streams = true
+			continue
+		}
+		if g.detector.gossipsInPings() {
+			g.detector.ping(ref, g.nextSeq())
 			continue
 		}
 		msg := g.out.newPacketFor(ref, protocol.Gossip)

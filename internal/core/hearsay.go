@@ -62,7 +62,9 @@ func (m *Machine) checkVerdict(ref wire.Ref, u *wire.Update, spread bool) bool {
 	i, _ := slices.BinarySearchFunc(h.ends, v.until+1, func(e checkEnd, t time.Duration) int { return cmp.Compare(e.at, t) })
 	h.ends = slices.Insert(h.ends, i, checkEnd{v.until, ref})
 
-	m.newPing(ref, m.nextSeq(), m.blocksPackets(ref))
+	if !m.spares(ref) {
+		m.newPing(ref, m.nextSeq(), m.blocksPackets(ref))
+	}
 	if probe {
 		m.probeNow(ref)
 	} else if spread {

@@ -33,17 +33,22 @@ func (m *Machine) nextTarget() (wire.Ref, bool) {
 			return ref, true
 		}
 	}
-	return m.cfg.Selector.Next(m.rng)
+	ref, ok := m.cfg.Selector.Next(m.rng)
+	// If only suspects are left, this node may be the one that was cut off.
+	for i := 0; ok && i < 2*len(m.suspicions.heap) && m.table.peer(ref) && m.sparesSuspect(ref); i++ {
+		ref, ok = m.cfg.Selector.Next(m.rng)
+	}
+	return ref, ok
 }
 
 // gossipTargets returns the members for a round of gossip, like pick. Random ones
 // alone miss a member now and then, so news also goes round the ring.
 func (m *Machine) gossipTargets(n int, news bool) []wire.Ref {
-	targets := m.pick(n, wire.ForGossip, wire.Self)
+	targets := m.pickHeard(n, wire.ForGossip, wire.Self)
 	if !news || !m.cfg.RingNews || len(targets) < 2 {
 		return targets
 	}
-	if next := m.neighbour.find(&m.table); next != wire.Self && !slices.Contains(targets, next) {
+	if next := m.neighbour.find(&m.table); next != wire.Self && !m.spares(next) && !slices.Contains(targets, next) {
 		targets[len(targets)-1] = next
 	}
 	return targets

@@ -65,7 +65,7 @@ func (m *Machine) probeMany() {
 	count, refused := outageProbes, m.outage.refused
 	m.outage.refused = false
 	switch {
-	case m.solitude.alone:
+	case m.solitude.alone, m.FewPackets && !refused:
 		return
 	case refused && m.health.Silence() > refusedPeriods*m.ProbeInterval:
 		count = maxExtraProbes // it may be the last one, and has to try each port to know

@@ -72,7 +72,7 @@ func (m *Machine) rank(ref wire.Ref) int {
 	switch r := m.table.row(ref); {
 	case r.refuses:
 		return 2
-	case r.state == wire.Suspect:
+	case r.state == wire.Suspect, m.spares(ref):
 		return 1
 	}
 	return 0

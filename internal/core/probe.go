@@ -132,8 +132,10 @@ func (m *Machine) startProbe() {
 		m.stats.SelectorFaults++
 		return
 	}
-	*p = m.newProbe(ref)
-	p.periodic, p.endAt = true, min(m.probes.next, p.endAt)
+	if !m.sparesProbe() {
+		*p = m.newProbe(ref)
+		p.periodic, p.endAt = true, min(m.probes.next, p.endAt)
+	}
 	if m.health.Isolated() {
 		m.startSolitude()
 	}
@@ -156,6 +158,9 @@ func (m *Machine) newProbe(ref wire.Ref) probe {
 		relayAt: m.now + m.directTimeout(ref),
 	}
 	p.endAt = p.relayAt + m.relayTimeout()
+	if m.FewPackets { // the ack may wait behind a packet to another member
+		p.endAt = max(p.endAt, m.now+m.probePeriod())
+	}
 	m.stats.Probes++
 	m.ping(ref, p.seq)
 	return p
@@ -169,9 +174,8 @@ func (m *Machine) ping(ref wire.Ref, seq uint32) {
 // newPing starts a ping. It tells a suspect that it is one, so that the ack can
 // refute that (Lifeguard's buddy system).
 func (m *Machine) newPing(ref wire.Ref, seq uint32, stream bool) *wire.Message {
-	if skips := m.cfg.SkipsStreamPing; stream && skips != nil {
-		stream = !skips(m.table.name(ref))
-	}
+	stream = stream && !m.skipsStream(ref)
+	m.table.setAwaited(ref, m.FewPackets)
 	msg := m.out.newMessage(m.table.addr(ref), protocol.Ping, stream)
 	msg.Seq, msg.Target, *protocol.ViewDigest(msg) = seq, m.table.name(ref), m.digest()
 	if m.table.row(ref).state == wire.Suspect {
@@ -227,7 +231,7 @@ func (m *Machine) probeIndirectly(p *probe) {
 		msg.Seq, msg.Target = p.seq, p.name
 		m.gossip.piggyback(msg)
 	}
-	if m.triesStreams() {
+	if m.triesStreams() && (!m.FewPackets || !m.skipsStream(p.ref)) {
 		p.sent++
 		if *protocol.ViewDigest(m.pingStream(p.ref, p.seq)) != p.view {
 			p.view = protocol.NoView

@@ -81,7 +81,9 @@ func (m *Machine) receivePingReq(from Path, msg *wire.Message) {
 	}
 	m.relays.add(r)
 	m.stats.Relayed++
-	m.ping(ref, r.seq)
+	if !m.sparesSuspect(ref) {
+		m.ping(ref, r.seq)
+	}
 }
 
 // nackDelay returns the time after which a relay sends a nack: 80 % of the

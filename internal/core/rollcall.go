@@ -201,7 +201,7 @@ func (m *Machine) advanceRollCall() {
 // packets are lost, most failed probes are no sign of a cut.
 func (m *Machine) scout(ref wire.Ref) {
 	c := &m.rollCall
-	if ref != wire.Self && c.due != noDeadline && !c.has(ref) && len(c.calls) < maxCalls && !m.savesCalls() {
+	if ref != wire.Self && c.due != noDeadline && !c.has(ref) && len(c.calls) < maxCalls && !m.savesCalls() && !m.FewPackets {
 		m.startCall(ref, false)
 		c.calls[len(c.calls)-1].scout = true
 		m.relayCall(ref)
@@ -222,6 +222,9 @@ func (m *Machine) startCall(ref wire.Ref, sampled bool) {
 // which would be used up on members that are cut off. One try uses a stream:
 // the first if packets are blocked, and otherwise a late one.
 func (m *Machine) sendCall(k *call, seq uint32) {
+	if k.tries > 1 && m.spares(k.ref) {
+		return
+	}
 	c := &m.rollCall
 	stream := !k.streamed && c.streams < maxCallStreams && (m.blocksPackets(k.ref) || k.tries >= callTries-1 && m.triesStreams())
 	if stream {
@@ -232,6 +235,9 @@ func (m *Machine) sendCall(k *call, seq uint32) {
 
 // relayCall requests pings of a member from some that have answered.
 func (m *Machine) relayCall(ref wire.Ref) {
+	if m.spares(ref) {
+		return
+	}
 	asked := 0
 	for _, relay := range m.pickRelays(maxIndirect, ref) {
 		if asked < min(callRelays, m.IndirectProbes) && m.table.row(relay).present() == 1 && !m.rollCall.has(relay) {

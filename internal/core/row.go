@@ -35,6 +35,8 @@ const (
 	declared
 	// unseen: it has not answered yet, and users have never seen it.
 	unseen
+	// awaited: it has not been heard since its last ping. Only FewPackets sets it.
+	awaited
 )
 
 // causeShift is the place of the wire.Cause of a failed member in its flags.

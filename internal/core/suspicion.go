@@ -78,7 +78,9 @@ func (m *Machine) raiseSuspicion(ref wire.Ref, cause wire.Cause) {
 	u := wire.Update{Member: m.table.member(ref), From: m.cfg.Name, Cause: cause}
 	u.State = wire.Suspect
 	m.setState(ref, &u, protocol.ProbeFailed, true)
-	m.notifySuspect(ref)
+	if !m.FewPackets {
+		m.notifySuspect(ref)
+	}
 }
 
 // startSuspicion starts the timer of a member that has become suspect.
@@ -220,8 +222,14 @@ func (m *Machine) seekAccuser(s *suspicion) {
 // here. A node that only heard of the suspicion uses a relay from the second
 // time on, because usually the failure arrives by gossip before.
 func (m *Machine) lastCall(s *suspicion) {
+	first := s.calledAt == 0 || m.health.PausedSince(s.calledAt)
 	s.relayAsked = s.calledAt != 0 || s.grace == 0
 	s.calledAt, s.callSeq, s.crowded, s.accepted = m.now, 0, false, false
+	if m.FewPackets {
+		m.callSparingly(s, first)
+		m.schedule(s, max(s.deadline, m.now+m.lastCallTimeout(s)))
+		return
+	}
 	m.notifySuspect(s.ref)
 	if s.relayAsked && m.triesStreams() || m.seeksCause(s) {
 		s.callSeq = m.nextSeq()

@@ -367,3 +367,6 @@ func (t *table) keepName(name string) string {
 	}
 	return strings.Clone(name)
 }
+
+// setAwaited records whether a member has yet to respond to a ping.
+func (t *table) setAwaited(ref wire.Ref, on bool) { t.rows[ref].flags.set(awaited, on) }

@@ -57,7 +57,9 @@ func (m *Machine) tellUntold() {
 	if len(m.untold) > 0 && !m.health.Isolated() {
 		v := m.untold[0]
 		m.untold = append(slices.Delete(m.untold, 0, 1), v)
-		m.newPing(v.ref, m.nextSeq(), m.blocksPackets(v.ref))
+		if !m.spares(v.ref) {
+			m.newPing(v.ref, m.nextSeq(), m.blocksPackets(v.ref))
+		}
 	}
 }
 

@@ -20,12 +20,12 @@ func (m *Machine) noteWitness(of wire.Ref, name string) {
 	}
 }
 
-// pickRelays returns n members to reach another one through, its witness first.
+// pickRelays returns up to n members to reach another one through, its witness first.
 // The result is valid until the next call of pick.
 func (m *Machine) pickRelays(n int, to wire.Ref) []wire.Ref {
-	relays := m.pick(n, wire.ForRelay, to)
+	relays := m.pickHeard(n, wire.ForRelay, to)
 	witness, ok := m.witnesses[to]
-	if !ok || len(relays) == 0 || !m.table.peer(witness) || witness == to {
+	if !ok || len(relays) == 0 || !m.table.peer(witness) || witness == to || m.spares(witness) {
 		return relays
 	}
 	for i, ref := range relays {

@@ -25,6 +25,8 @@ type Host struct {
 	Name string
 	// Watches reports whether the node watches members, and is watched.
 	Watches bool
+	// ProbeInterval is the time between two probes of the node.
+	ProbeInterval time.Duration
 	// Member returns a member as the node knows it, which may be the node
 	// itself. The other protocol leaves out fields that ours requires.
 	Member func(name string) (wire.Member, bool)
@@ -61,6 +63,8 @@ type Pace struct {
 	// Watches reports whether the transport is fit for watches: its packets
 	// take another way than its streams.
 	Watches bool
+	// FewPackets reports whether a packet to a silent member may delay others.
+	FewPackets bool
 	// StateBytes is the maximum length of a state that this node sends.
 	StateBytes int
 }

@@ -2,6 +2,7 @@ package guest
 
 import (
 	"context"
+	"net"
 
 	"github.com/swim-go/swim/wire"
 )
@@ -20,6 +21,15 @@ type Rejoiner interface {
 	// Welcome tells a live member of those that it does not list as alive, or
 	// joins it if it does not know this node.
 	Welcome(ctx context.Context, m wire.Member) error
+}
+
+// Sparing is an optional interface of the sockets below a [Transport]. Unless
+// they have datagrams, it sets [Pace].FewPackets.
+type Sparing interface {
+	// DialSpare opens a stream to a member that is probably gone. It returns nil
+	// rather than delay other traffic. rejected reports whether the dial has
+	// failed at once, so that a packet would not wait either.
+	DialSpare(ctx context.Context, to string) (conn net.Conn, rejected bool)
 }
 
 // Refusal reports that two clusters must stay apart.

@@ -39,7 +39,7 @@ func (c Config) asGuest(pace guest.Pace) Config {
 	m := &c.Machine
 	m.Rules = core.Rules{
 		WholeLists: true, FewStreams: true, SteadyGossip: true, OneWayGossip: true, TrustedReturns: true, LongAckPayloads: true,
-		NoReconnects: true, LoneAccusers: true,
+		NoReconnects: true, LoneAccusers: true, FewPackets: pace.FewPackets,
 	}
 	c.rules = rules{noBroadcasts: true, noReceipts: true, plainJoins: true, namelessResponses: true}
 	// A member that does not refute at once is forgotten there.
@@ -59,6 +59,9 @@ func (c Config) asGuest(pace guest.Pace) Config {
 		// time and the probe before.
 		LoneTime: m.ProbeInterval * time.Duration(pace.SuspicionMult+1),
 	}
+	if m.FewPackets { // its probes take as long as theirs
+		m.LeastSuspicion -= m.ProbeInterval / 2
+	}
 	m.MaxStateBytes = 0 // the transport exchanges the states
 	c.Timing.DisableCrashDetection = m.DisableCrashDetection
 	c.CompressPackets, c.CompressStreams = false, false
@@ -70,6 +73,7 @@ func (n *Node) meet(t guest.Transport) {
 	host := guest.Host{Name: n.directory.Self(), Member: n.directory.Member, Members: n.directory.List}
 	host.Message, host.Rejoin, host.Watches = n.guestMessage, n.rejoin, n.watches.enabled
 	host.Refuse, host.Warn = n.port.noteRefusal, n.log.warn
+	host.ProbeInterval = n.cfg.Machine.ProbeInterval
 	host.Apply, host.Forgotten = n.applyList, n.forgotten
 	if n.cfg.Delegate.LocalState != nil {
 		host.LocalState = func(join bool) []byte { return n.guestState(join, t.Pace().StateBytes) }

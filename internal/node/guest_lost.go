@@ -30,6 +30,8 @@ type lostMembers struct {
 	since map[string]time.Duration // when each live member appeared
 	all   []*lostMember            // in the order of their failure
 	back  []wire.Member            // up to maxBack that have just returned
+
+	ranking int // of the last pickOne
 }
 
 type lostMember struct {
@@ -120,8 +122,7 @@ func (l *lostMembers) pick(now, since time.Duration, most int, random *rand.Rand
 	rest := slices.DeleteFunc(slices.Clone(l.all), func(m *lostMember) bool { return m.failedAt < since || now < m.retryAt })
 	var picked []wire.Member
 	take := func(count int, rank func(*lostMember) time.Duration) {
-		random.Shuffle(len(rest), func(i, j int) { rest[i], rest[j] = rest[j], rest[i] }) // nodes differ in ties
-		slices.SortFunc(rest, func(a, b *lostMember) int { return cmp.Compare(rank(b), rank(a)) })
+		sortLost(rest, rank, random)
 		count = min(count, len(rest), most-len(picked))
 		for _, m := range rest[:count] {
 			m.pingedAt = now
@@ -129,10 +130,45 @@ func (l *lostMembers) pick(now, since time.Duration, most int, random *rand.Rand
 		}
 		rest = rest[count:]
 	}
-	take(min(likelyLost, most/2), func(m *lostMember) time.Duration { return m.failedAt })
-	take(min(likelyLost, most/4), func(m *lostMember) time.Duration { return m.life })
-	take(most, func(m *lostMember) time.Duration { return -m.pingedAt })
+	take(min(likelyLost, most/2), latestFailure)
+	take(min(likelyLost, most/4), longestLife)
+	take(most, longestWait)
 	return picked
+}
+
+// pickOne returns one member, from each ranking of pick in turn: among its first
+// few, the member that has waited longest for a ping. More searchers cover more.
+func (l *lostMembers) pickOne(now time.Duration, searchers int, random *rand.Rand) (wire.Member, bool) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	rest := slices.DeleteFunc(slices.Clone(l.all), func(m *lostMember) bool { return now < m.retryAt })
+	if len(rest) == 0 {
+		return wire.Member{}, false
+	}
+	l.ranking = (l.ranking + 1) % len(rankings)
+	sortLost(rest, rankings[l.ranking], random)
+	rest = rest[:min(max(searchers, 2), likelyLost, len(rest))]
+	sortLost(rest, longestWait, random)
+	rest[0].pingedAt = now
+	return rest[0].Member, true
+}
+
+func latestFailure(m *lostMember) time.Duration { return m.failedAt }
+func longestLife(m *lostMember) time.Duration   { return m.life }
+func longestWait(m *lostMember) time.Duration   { return -m.pingedAt }
+
+var rankings = [...]func(*lostMember) time.Duration{latestFailure, longestLife, longestWait}
+
+// sortLost puts the highest rank first. Nodes differ in ties.
+func sortLost(all []*lostMember, rank func(*lostMember) time.Duration, random *rand.Rand) {
+	random.Shuffle(len(all), func(i, j int) { all[i], all[j] = all[j], all[i] })
+	slices.SortFunc(all, func(a, b *lostMember) int { return cmp.Compare(rank(b), rank(a)) })
+}
+
+func (l *lostMembers) count() int {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return len(l.all)
 }
 
 // has reports whether a member is still lost.

@@ -16,7 +16,8 @@ import (
 // joins that member, unless a refutation comes first. The member may be on the
 // other side of a partition that has ended, or a restarted process that knows
 // no other one. Suspects get their pings from the Machine, and failed members
-// from search, until Timing.ForgetAfter has passed.
+// from search, until Timing.ForgetAfter has passed. Under the rule FewPackets,
+// search uses streams, and a node opens at most one in a round.
 
 // The search runs in steps. These are counted in steps, too.
 const (
@@ -69,6 +70,7 @@ func (n *Node) noteLost(e *core.Event) {
 // search pings failed members until there is none, or this node has left.
 func (n *Node) search() {
 	r, step := &n.rejoins, n.searchStep()
+	var round int64
 	for i := n.random.IntN(roundSteps); sleep(between(n.random, step*3/4, step*5/4), n.closing); i++ {
 		now, ended := n.clock.elapsed(), true
 		_ = n.do(n.context, func(time.Duration) {
@@ -81,10 +83,22 @@ func (n *Node) search() {
 		back := r.lost.takeBack()
 		switch {
 		case r.joining.Load():
+		case n.cfg.Machine.FewPackets:
+			if n.takesStep() {
+				n.welcomeForeign(back)
+			}
+			// By the time of day, so that members take turns without a message.
+			last := round
+			round = time.Now().UnixNano() / int64(roundSteps*step)
+			if r.joined.Swap(false) || round != last && n.hasRound(round) {
+				count, _ := n.searchers()
+				if m, ok := r.lost.pickOne(now, count, n.random); ok {
+					n.pingOneLost(m, true)
+				}
+			}
 		case r.joined.Swap(false): // there may be a third side
 			n.pingLost(r.lost.pick(now, 0, maxSearched, n.random), false)
-		case n.random.IntN(n.searchers()) >= searchShare:
-		default:
+		case n.takesStep():
 			n.welcomeForeign(back)
 			if i%roundSteps == 0 {
 				n.pingLost(r.lost.pick(now, 0, maxSearched, n.random), true)
@@ -124,35 +138,53 @@ func (n *Node) welcome(m wire.Member) {
 	}, nil)
 }
 
-// searchers returns the number of members that search, this node included.
-func (n *Node) searchers() int {
+// searchers returns the number of members that search, this node included, and
+// the place of this node among them.
+func (n *Node) searchers() (count, place int) {
 	count, members := 1, n.directory.List()
 	for i := range members {
 		if m := &members[i]; m.State == wire.Alive && m.Name != n.directory.Self() && !n.layers.guest.Foreign(m) {
-			count++
+			if count++; m.Name < n.directory.Self() {
+				place++
+			}
 		}
 	}
-	return count
+	return count, place
+}
+
+// takesStep reports whether this node is among the searchShare of a step.
+func (n *Node) takesStep() bool {
+	count, _ := n.searchers()
+	return n.random.IntN(count) < searchShare
+}
+
+// hasRound reports whether this node dials in a round. One node does for each
+// failed member, up to searchShare.
+func (n *Node) hasRound(round int64) bool {
+	count, place := n.searchers()
+	share := int64(min(n.rejoins.lost.count(), searchShare))
+	return (round*share+int64(place))%int64(count) < share
 }
 
 // pingLost pings failed members, and joins the first one that responds. With
 // stream, one of them gets a stream too, as a firewall may drop all packets.
 func (n *Node) pingLost(members []wire.Member, stream bool) {
-	ping := func(m wire.Member, stream bool) {
-		n.runOnce(func() {
-			ctx, cancel := context.WithTimeout(n.context, roundSteps*n.searchStep())
-			defer cancel()
-			if n.layers.guest.Responds(ctx, m, stream) {
-				n.rejoin(m)
-			}
-		}, nil)
-	}
 	for _, m := range members {
-		ping(m, false)
+		n.pingOneLost(m, false)
 	}
 	if stream && len(members) > 0 {
-		ping(members[n.random.IntN(len(members))], true)
+		n.pingOneLost(members[n.random.IntN(len(members))], true)
 	}
+}
+
+func (n *Node) pingOneLost(m wire.Member, stream bool) {
+	n.runOnce(func() {
+		ctx, cancel := context.WithTimeout(n.context, roundSteps*n.searchStep())
+		defer cancel()
+		if n.layers.guest.Responds(ctx, m, stream) {
+			n.rejoin(m)
+		}
+	}, nil)
 }
 
 // rejoin joins a member that was not alive when it responded, one at a time.

@@ -1,0 +1,80 @@
+package core
+
+import (
+	"slices"
+	"time"
+
+	"github.com/swim-go/swim/wire"
+)
+
+// A transport that carries packets over connections may wait seconds for each
+// packet to a vanished host, and send nothing else meanwhile. Repeating a ping
+// then makes this node silent too. So under the rule FewPackets:
+//
+//   - A silent member gets the probes that its suspicion needs, and one last
+//     call before a verdict. It gets no gossip, and is no relay. If it lives,
+//     the acks to its own pings tell it of the suspicion as well.
+//   - While there are suspects, gossip goes in pings. Further members may have
+//     vanished, and each is silent after one packet.
+//   - Silence causes no roll call and no extra probes.
+
+// spares reports whether a member is silent under the rule FewPackets.
+func (m *Machine) spares(ref wire.Ref) bool {
+	r := m.table.row(ref)
+	return m.FewPackets && (r.state == wire.Suspect || r.flags.has(awaited))
+}
+
+// gossipsInPings reports whether each packet of gossip needs an ack.
+func (m *Machine) gossipsInPings() bool { return m.FewPackets && len(m.suspicions.heap) > 0 }
+
+// sparesSuspect reports whether a member gets no further probe, because its
+// failure would add nothing to the suspicion.
+func (m *Machine) sparesSuspect(ref wire.Ref) bool {
+	if !m.FewPackets {
+		return false
+	}
+	s := m.suspicions.of(ref)
+	return s != nil && !s.wants(m.cfg.Name)
+}
+
+// sparedPeriods is the number of periods between the probes of an isolated node,
+// as in a node of memberlist in its worst health.
+const sparedPeriods = 8
+
+// sparesProbe reports whether the probe of this period is left out.
+func (m *Machine) sparesProbe() bool {
+	return m.FewPackets && m.health.Isolated() && m.now < m.probes.periodic.began+sparedPeriods*m.ProbeInterval
+}
+
+// spareSample is the number of members that replace silent ones in a pick.
+const spareSample = 32
+
+// pickHeard is pick without silent members.
+func (m *Machine) pickHeard(n int, purpose wire.Purpose, except wire.Ref) []wire.Ref {
+	picked := m.pick(n, purpose, except)
+	if m.FewPackets && slices.ContainsFunc(picked, m.spares) {
+		picked = slices.DeleteFunc(m.pick(n+spareSample, purpose, except), m.spares)
+	}
+	return picked[:min(max(n, 0), len(picked))]
+}
+
+// sparingGrace returns the time by which a node that is no accuser puts off its
+// last call, so that the verdict of an accuser usually saves it.
+func (m *Machine) sparingGrace() time.Duration {
+	if !m.FewPackets {
+		return 0
+	}
+	return m.ProbeInterval
+}
+
+// callSparingly sends the messages of a last call. In place of a relay, which
+// would ping the suspect too, any member shows that packets arrive here.
+func (m *Machine) callSparingly(s *suspicion, first bool) {
+	for _, ref := range m.pickRelays(1, s.ref) {
+		m.gossip.piggyback(m.newPing(ref, m.nextSeq(), m.blocksPackets(ref)))
+	}
+	if first {
+		s.callSeq = m.nextSeq()
+		m.newPing(s.ref, s.callSeq, m.blocksPackets(s.ref))
+	}
+}

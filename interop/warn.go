@@ -25,7 +25,8 @@ var (
 	errLabel = mismatch("the message does not have the label of this node",
 		"set the same Label on all members, unless the source belongs to another cluster")
 	errLabelLeft = mismatch("the message has a label, and this node expects none",
-		"let the Transport remove the label, or see the first of these warnings")
+		"let the Transport remove the label, or see the documentation of memberlist's SkipInboundLabelCheck "+
+			"or of interop.Config.LabelRemoved")
 	errOtherName = mismatch("the ping is for another name",
 		"if that member had this address before, wait until it is forgotten; otherwise correct its address")
 	errAnnouncement = mismatch("an announcement has no valid name, address, incarnation or versions",

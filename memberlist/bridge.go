@@ -167,6 +167,8 @@ func (m *Memberlist) admit(p interop.Peer) error {
 		if err := c.IPAllowed(p.IP); err != nil {
 			return err
 		}
+	} else {
+		_ = m.announceAssigned() // the next exchange logs an error
 	}
 	if c.Alive != nil {
 		if err := c.Alive.NotifyAlive(nodeOf(p)); err != nil {

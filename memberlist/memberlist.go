@@ -146,8 +146,8 @@ func (m *Memberlist) resolve(text string) ([]Address, error) {
 }
 
 // LocalNode returns this node, always as the same Node. Metadata that a program
-// assigns to it is announced with the next join or exchange of lists. UpdateNode
-// overwrites it.
+// assigns to it is announced with the next join or exchange of lists, or when
+// gossip about this node arrives, as after a join. UpdateNode overwrites it.
 func (m *Memberlist) LocalNode() *Node { return m.local.node }
 
 // Members returns the members that take part, this node included.

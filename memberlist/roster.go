@@ -30,8 +30,9 @@ func (l *local) wasAssigned(member swim.Member) bool {
 }
 
 // announceAssigned announces the metadata of the local Node if the program has
-// changed it. It is called before lists are exchanged. The original reads the
-// field only then, so any other read could race with a correct program.
+// changed it. It is called before lists are exchanged, and when another member
+// announces this node. The original reads the field only then, so any other read
+// could race with a correct program.
 func (m *Memberlist) announceAssigned() error {
 	<-m.started
 	l := &m.local

@@ -76,6 +76,17 @@ func TestAssignedMetadataIsAnnouncedByAnExchange(t *testing.T) {
 	})
 }
 
+func TestMetadataAssignedAfterAJoinIsAnnouncedByGossip(t *testing.T) {
+	simulate(t, func(c *cluster) {
+		a, b := c.start("a", noDelegate, noSync), c.start("b", noDelegate, noSync)
+		c.check(b.join(a))
+		synctest.Wait()
+		b.LocalNode().Meta = []byte("new")
+		c.check(b.SendBestEffort(b.LocalNode(), []byte("x"))) // orders the write before the gossip, for the race detector
+		c.await(time.Second, a, "update b new")
+	})
+}
+
 func TestUpdateNodeOverwritesTheLocalNode(t *testing.T) {
 	simulate(t, func(c *cluster) {
 		a, b := c.start("a"), c.start("b")

@@ -43,6 +43,7 @@ func (t *Transport) Send(ctx context.Context, to string, payload []byte) error {
 func (t *Transport) Gossip(to string, payloads ...[]byte) error {
 	c := t.compound(to)
 	for _, p := range payloads {
+		t.notePruned(p)
 		message := append([]byte{typeUser}, p...)
 		if len(message) <= min(c.most, math.MaxUint16) { // a compound has 16 bits for a length
 			c.add(message)
@@ -75,6 +76,7 @@ const PayloadOverhead = 3
 // message passes a message of another user on. Messages have no sender, so name
 // is that of the member at its source, if there is one.
 func (t *Transport) message(name, from string, payload []byte) {
+	t.notePruned(payload)
 	if f := t.cfg.Callbacks.Packet; f != nil {
 		payload = slices.Clone(payload)
 		t.joins.pass(func() { f(payload) })

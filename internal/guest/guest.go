@@ -41,6 +41,8 @@ type Host struct {
 	// member as it was known then. The node joins it in the background, unless
 	// the member refutes that first.
 	Rejoin func(m wire.Member)
+	// Abandon ends the search for a member that has failed, or is about to.
+	Abandon func(name string)
 	// Refuse notes the source of a rejected packet, for swim.Node.Refusals.
 	Refuse func(from, reason string)
 	// Forgotten is called when a member has shown that it does not list the node.

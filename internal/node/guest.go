@@ -74,6 +74,7 @@ func (n *Node) meet(t guest.Transport) {
 	host.Message, host.Rejoin, host.Watches = n.guestMessage, n.rejoin, n.watches.enabled
 	host.Refuse, host.Warn = n.port.noteRefusal, n.log.warn
 	host.ProbeInterval = n.cfg.Machine.ProbeInterval
+	host.Abandon = func(name string) { n.rejoins.lost.abandon(n.clock.elapsed(), name) }
 	host.Apply, host.Forgotten = n.applyList, n.forgotten
 	if n.cfg.Delegate.LocalState != nil {
 		host.LocalState = func(join bool) []byte { return n.guestState(join, t.Pace().StateBytes) }

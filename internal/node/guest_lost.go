@@ -31,7 +31,8 @@ type lostMembers struct {
 	all   []*lostMember            // in the order of their failure
 	back  []wire.Member            // up to maxBack that have just returned
 
-	ranking int // of the last pickOne
+	abandoned map[string]time.Duration // until when the failure of a live member is ignored
+	ranking   int                      // of the last pickOne
 }
 
 type lostMember struct {
@@ -51,7 +52,7 @@ func (l *lostMembers) note(now time.Duration, before, after *wire.Member) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.since == nil {
-		l.since = make(map[string]time.Duration)
+		l.since, l.abandoned = make(map[string]time.Duration), make(map[string]time.Duration)
 	}
 	if after.State != wire.Failed {
 		l.all = slices.DeleteFunc(l.all, func(m *lostMember) bool {
@@ -60,9 +61,10 @@ func (l *lostMembers) note(now time.Duration, before, after *wire.Member) {
 			}
 			return m.Name == after.Name || is && m.Addr == after.Addr
 		})
-	} else if was {
+	} else if was && now >= l.abandoned[after.Name] {
 		l.add(&lostMember{Member: *after, life: now - l.since[after.Name], failedAt: now})
 	}
+	delete(l.abandoned, after.Name)
 	if delete(l.since, after.Name); is {
 		l.since[after.Name] = now
 	}
@@ -78,6 +80,20 @@ func (l *lostMembers) add(m *lostMember) {
 		l.all = slices.Delete(l.all, i, i+1)
 	}
 	l.all = append(l.all, m)
+}
+
+// abandonTime is the time for which abandon applies to a member that has not
+// failed yet. If it lives on, it has objected.
+const abandonTime = time.Minute
+
+// abandon ends the search for a member.
+func (l *lostMembers) abandon(now time.Duration, name string) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.all = slices.DeleteFunc(l.all, func(m *lostMember) bool { return m.Name == name })
+	if _, live := l.since[name]; live {
+		l.abandoned[name] = now + abandonTime
+	}
 }
 
 // renew starts another life of a live member if the present one has an age, and

@@ -166,16 +166,15 @@ func (t *Transport) Responds(ctx context.Context, m wire.Member, stream bool) bo
 	t.sources.add(m.Addr, m.Name) // for sockets that need the name
 	if s := t.sparing(); s != nil {
 		switch socket, rejected := s.DialSpare(ctx, m.Addr); {
+		case socket != nil && t.skipsStreamPing(m.Name):
+			// The host is there, so a packet does not wait. A ping over the stream
+			// would bring back a member that fails its next probe.
+			_ = socket.Close()
 		case socket != nil:
-			err := t.roundTripOver(ctx, socket, ping, func(conn *metered) error {
+			return t.roundTripOver(ctx, socket, ping, func(conn *metered) error {
 				_, _, err := t.readAck(conn, seq)
 				return err
-			})
-			// If its probes use no stream, it would fail again unless a packet
-			// arrives too.
-			if err != nil || !t.skipsStreamPing(m.Name) {
-				return err == nil
-			}
+			}) == nil
 		case rejected && t.knows(m.Name):
 			// A firewall may reject only streams. Packets are tried for as long
 			// as memberlist gossips to the dead.

@@ -47,14 +47,28 @@
 //
 //   - A process that ends without Leave, and restarts within the hour with the
 //     same name, address, key and label, is joined even if it was meant to be a
-//     cluster of its own. Serf's force-leave does not change that. Call Leave,
-//     change the name, or set SWIM_HEAL=off on all nodes.
+//     cluster of its own. Serf's force-leave prevents that only with -prune.
+//     Call Leave, change the name, or set SWIM_HEAL=off on all nodes.
 //   - Nodes of memberlist log a refutation for each reunion. If a process of
 //     another cluster takes the address of a failed member, it logs an error
 //     for each ping, about one a second, for up to that hour.
 //   - If a partition ends while a small side of memberlist's nodes is declaring
 //     the others failed, its last verdicts cause NotifyLeave for living
 //     members, which return at once. That also happens without swim nodes.
+//
+// # Custom transports
+//
+// A Transport may wait seconds for each packet to a vanished host. So unless it
+// is a [NetTransport], a node sends a silent member few packets:
+//
+//   - A suspect gets no gossip and no broadcasts. Neither does a member get
+//     broadcasts while a write to it blocks.
+//   - The search for failed members dials, also with DisableTcpPings: in each
+//     5 s, one node for each failed member, up to four. Healing takes longer if
+//     many members are gone for good.
+//   - Such a dial has half of ProbeTimeout, or more for a distant member. The
+//     node then rests nine times as long. Set SWIM_HEAL=off if dials ignore their
+//     timeout and delay writes, or succeed without reaching the host.
 //
 // # Equal states
 //

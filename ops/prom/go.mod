@@ -4,7 +4,7 @@ go 1.26.0
 
 require (
 	github.com/prometheus/client_golang v1.25.0
-	github.com/swim-go/swim v0.0.0-20261227112912-fdda7aeed180
+	github.com/swim-go/swim v0.0.0-20261227202925-05e079d25dc9
 )
 
 require (

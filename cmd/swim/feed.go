@@ -15,7 +15,7 @@ const (
 	maxUnread      = 16384
 	maxUnreadBytes = 8 << 20
 	// maxFeedBytes is the maximum memory for the lines of all readers.
-	maxFeedBytes = 16 << 20
+	maxFeedBytes = 12 << 20
 	// maxGaps is the number of senders and channels whose lost broadcasts
 	// are counted apart.
 	maxGaps = 256

@@ -62,7 +62,7 @@ func TestGapsAreCountedByChannel(t *testing.T) {
 // Readers of different channels stop within their first lines. Together they hold
 // no more than one budget, and the reader that keeps up misses nothing.
 func TestStalledReadersShareOneBudget(t *testing.T) {
-	const stalled = 18
+	const stalled = 14
 	f, payload := &newPost(nil, "", "").feed, control.Payload{Text: []byte(strings.Repeat("x", 1<<20))}
 	healthy, _ := f.subscribe(nil, func() { t.Error("the healthy reader is disconnected") })
 	var disconnected []int

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"log/slog"
@@ -9,6 +10,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"runtime"
 	"strconv"
 	"strings"
 	"sync"
@@ -67,12 +69,23 @@ func TestReloadedScriptWithoutAKeyWarns(t *testing.T) {
 	p.logged("scripts without a key")
 }
 
+// yielding keeps the clients from delaying the probe within the test's process.
+type yielding struct{ io.Writer }
+
+func (y yielding) Write(p []byte) (int, error) {
+	runtime.Gosched()
+	return y.Writer.Write(p)
+}
+
 // Clients exceed one limit after another, on the page and on the socket, and read
 // nothing. The agent needs no more memory than the manifest gives it.
 func TestOverloadFitsThePod(t *testing.T) {
 	effort.Exhaustive(t)
 	const podMiB = 128
 	p := newAgentProcess(t, "-http", "127.0.0.1:0", "-http-hosts", "127.0.0.1")
+	manifest, err := os.ReadFile("../../ops/deploy/kubernetes/swim.yaml")
+	succeed(t, err)
+	p.Env = append(p.Env, "GOMEMLIMIT="+cmp.Or(os.Getenv("GOMEMLIMIT"), string(regexp.MustCompile(`GOMEMLIMIT, value: (\w+)`).FindSubmatch(manifest)[1])))
 	peer, page := p.join("peer"), p.logged("serving the status page")
 	get := func(path string) string { return "GET " + path + " HTTP/1.1\r\nHost: 127.0.0.1\r\n" }
 	post := func(path, body string) string {
@@ -109,15 +122,20 @@ func TestOverloadFitsThePod(t *testing.T) {
 			for network, addr := range map[string]string{"tcp": page, "unix": filepath.Join(p.Dir, "s")} {
 				if c, err := net.Dial(network, addr); err == nil { // or the backlog is full
 					conns = append(conns, c)
-					clients.Go(func() { _, _ = io.CopyN(c, strings.NewReader(load.requests[i%len(load.requests)]), 1<<30) })
+					clients.Go(func() {
+						_, _ = io.Copy(yielding{c}, io.LimitReader(strings.NewReader(load.requests[i%len(load.requests)]), 1<<30))
+					})
 				}
 			}
 		}
+		var slowest time.Duration
 		for range 10 {
+			began := time.Now()
 			response, err := probe.Get("http://" + page + "/livez")
 			if err != nil || response.Body.Close() != nil || response.StatusCode != 200 {
 				t.Fatalf("%s: /livez: %v, %v", load.name, response, err)
 			}
+			slowest = max(slowest, time.Since(began))
 			time.Sleep(200 * time.Millisecond)
 		}
 		for _, c := range conns {
@@ -128,7 +146,7 @@ func TestOverloadFitsThePod(t *testing.T) {
 		status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", p.Process.Pid))
 		succeed(t, err)
 		peak, _ := strconv.Atoi(string(regexp.MustCompile(`VmHWM:\s*(\d+)`).FindSubmatch(status)[1]))
-		t.Logf("%5d %-25s peak %d MiB", len(conns), load.name, peak>>10)
+		t.Logf("%5d %-25s peak %d MiB, /livez within %d ms", len(conns), load.name, peak>>10, slowest.Milliseconds())
 		if m, _ := peer.Member("agent"); peak>>10 > podMiB || len(conns) < load.clients || m.State != swim.Alive {
 			t.Fatalf("the agent is %v, or has used too much memory", m.State)
 		}

@@ -5,6 +5,7 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"runtime"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -133,6 +134,11 @@ func (c *conn) changed(state http.ConnState) {
 
 func (c *conn) Read(p []byte) (int, error) {
 	n, err := c.Conn.Read(p)
+	if n == len(p) {
+		// A client that keeps sending would otherwise take whole time slices,
+		// and hundreds of those delay a health check by seconds.
+		runtime.Gosched()
+	}
 	if n == 0 || c.hasRequest.Load() {
 		return n, err
 	}

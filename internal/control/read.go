@@ -25,7 +25,7 @@ const (
 	seedBytes = 4 << 10
 	// maxBodiesBytes is the maximum size of all requests under way. A further
 	// one waits up to bodyPatience, since a burst of broadcasts is usual.
-	maxBodiesBytes = 16 << 20
+	maxBodiesBytes = MaxRequestBytes
 	bodyPatience   = 10 * time.Second
 )
 

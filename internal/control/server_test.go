@@ -146,11 +146,11 @@ func TestBodiesAreLimited(t *testing.T) {
 		stalled := r.send(post(MaxRequestBytes))
 		refused := r.send(post(MaxRequestBytes))
 		time.Sleep(bodyPatience)
-		r.expect(refused, 429, "16 MiB")
+		r.expect(refused, 429, "13 MiB")
 		chunked := "POST /answer HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: chunked\r\n\r\n11\r\n" + `{"payload":"abc"}` + "\r\n0\r\n\r\n"
 		r.expect(r.send(chunked), 200, "3")
 		time.Sleep(requestTime - bodyPatience - time.Second)
-		waiting := r.send(post(3<<20+2*freeBytes) + "x" + strings.Repeat(" ", 3<<20+2*freeBytes-1))
+		waiting := r.send(post(1<<16) + "x" + strings.Repeat(" ", 1<<16-1))
 		time.Sleep(time.Second)
 		r.expect(stalled, 400, "incomplete")
 		r.expect(waiting, 400, "not valid JSON")

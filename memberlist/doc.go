@@ -59,16 +59,20 @@
 // # Custom transports
 //
 // A Transport may wait seconds for each packet to a vanished host. So unless it
-// is a [NetTransport], a node sends a silent member few packets:
+// is a bare [NetTransport], a node sends a silent member few packets:
 //
 //   - A suspect gets no gossip and no broadcasts. Neither does a member get
 //     broadcasts while a write to it blocks.
 //   - The search for failed members dials, also with DisableTcpPings: in each
 //     5 s, one node for each failed member, up to four. Healing takes longer if
 //     many members are gone for good.
-//   - Such a dial has half of ProbeTimeout, or more for a distant member. The
-//     node then rests nine times as long. Set SWIM_HEAL=off if dials ignore their
-//     timeout and delay writes, or succeed without reaching the host.
+//   - Such a dial has half of ProbeTimeout, and every fifth has twice
+//     ProbeTimeout. A member whose dials were always slow gets twice its fastest
+//     time. If dials take longer still, raise ProbeTimeout, or nothing heals.
+//   - The node then rests nine times as long. Set SWIM_HEAL=off if dials ignore
+//     their timeout and delay writes, or succeed without reaching the host.
+//   - With two or three members, or heavy loss without pings over TCP, a crash
+//     can be known a few probe intervals later than with memberlist.
 //
 // # Equal states
 //

@@ -8,13 +8,14 @@ import (
 )
 
 // spareDials limits the dials with which the node looks for failed members. A
-// Transport may send no packets during a dial, so each is too short to fail a
-// probe, and a rest follows it.
+// Transport may send no packets during a dial, so each is short, and a rest
+// follows it.
 type spareDials struct {
 	timeout time.Duration
 
 	mu      sync.Mutex
 	pending bool
+	count   int
 	next    time.Time
 	fastest map[string]time.Duration // of all successful dials, by address
 }
@@ -24,6 +25,10 @@ const (
 	minSpareTime = 50 * time.Millisecond
 	// restFactor is the time of the rest divided by that of the dial.
 	restFactor = 9
+	// One of longEvery dials has longFactor times the timeout: a new connection,
+	// or a new route, may be slower than all earlier dials.
+	longEvery  = 5
+	longFactor = 4
 	// maxDialTimes is the maximum number of addresses with a known time.
 	maxDialTimes = 1024
 )
@@ -38,7 +43,11 @@ func (s *sockets) DialSpare(ctx context.Context, to string) (conn net.Conn, reje
 		return nil, false
 	}
 	d.pending = true
-	timeout := min(max(d.timeout, 2*d.fastest[to]), s.timeout) // a distant member needs longer
+	timeout := d.timeout
+	if d.count++; d.count%longEvery == 0 {
+		timeout *= longFactor
+	}
+	timeout = min(max(timeout, 2*d.fastest[to]), s.timeout) // a distant member needs longer
 	d.mu.Unlock()
 	began := time.Now()
 	conn, err := s.dial(ctx, to, timeout, d.rest)

@@ -2,6 +2,7 @@ package memberlist
 
 import (
 	"context"
+	"crypto/rand"
 	"fmt"
 	"net"
 	"os"
@@ -125,21 +126,46 @@ func TestDialsToAVanishedHostTakeLittleTime(t *testing.T) {
 	}
 }
 
+// The dials of a Transport with a pool are fast until it needs a new connection.
 func TestADistantMemberIsFoundWithoutPingsOverTCP(t *testing.T) {
-	simulate(t, func(c *cluster) {
-		a, b := c.pair(func(m *member) {
-			m.config.DisableTcpPings = true
-			m.config.Transport = dialler{m.host, func(a Address, timeout time.Duration) (net.Conn, error) {
-				const handshake = 600 * time.Millisecond
-				if time.Sleep(min(timeout, handshake)); timeout < handshake {
-					return nil, os.ErrDeadlineExceeded
-				}
-				return m.host.DialAddressTimeout(a, timeout-handshake)
-			}}
+	for _, first := range []time.Duration{0, 1500 * time.Millisecond} {
+		simulate(t, func(c *cluster) {
+			var later atomic.Int64
+			a, b := c.pair(func(m *member) {
+				m.config.DisableTcpPings = true
+				m.config.Transport = dialler{m.host, func(a Address, timeout time.Duration) (net.Conn, error) {
+					handshake := max(first, time.Duration(later.Load()))
+					if time.Sleep(min(timeout, handshake)); timeout < handshake {
+						return nil, os.ErrDeadlineExceeded
+					}
+					return m.host.DialAddressTimeout(a, timeout-handshake)
+				}}
+			})
+			b.down.Store(true)
+			later.Store(int64(600 * time.Millisecond))
+			time.Sleep(2 * time.Minute)
+			b.down.Store(false)
+			c.until(time.Minute, "both list both", func() bool { return a.NumMembers()+b.NumMembers() == 4 })
 		})
-		b.down.Store(true)
-		time.Sleep(2 * time.Minute)
-		b.down.Store(false)
-		c.until(2*healTime, "both list both", func() bool { return a.NumMembers()+b.NumMembers() == 4 })
+	}
+}
+
+// lossy is a host that loses a tenth of its packets.
+type lossy struct{ *host }
+
+func (l lossy) WriteToAddress(b []byte, a Address) (time.Time, error) {
+	var random [1]byte
+	if _, _ = rand.Read(random[:]); random[0] < 256/10 { // seedNodes has seeded it
+		return time.Now(), nil
+	}
+	return l.host.WriteToAddress(b, a)
+}
+
+func TestAPairOutlastsLossWithoutPingsOverTCP(t *testing.T) {
+	simulate(t, func(c *cluster) {
+		a, b := c.pair(func(m *member) { m.config.DisableTcpPings, m.config.Transport = true, lossy{m.host} })
+		time.Sleep(5 * time.Minute)
+		c.never("leave a", b)
+		c.never("leave b", a)
 	})
 }

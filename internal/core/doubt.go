@@ -491,7 +491,7 @@ func (m *Machine) isAlone() (protocol.Reason, bool) {
 		return protocol.PortClosed, true
 	}
 	wait := solitudePeriods * m.ProbeInterval
-	if m.LoneTime > 0 && m.table.peers() <= 2 {
+	if m.LoneTime > 0 && m.table.peers() <= fewPeers && !m.stillHears() {
 		wait = m.LoneTime
 	}
 	grace, reason := m.graceWhenAlone()

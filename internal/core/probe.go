@@ -231,7 +231,7 @@ func (m *Machine) probeIndirectly(p *probe) {
 		msg.Seq, msg.Target = p.seq, p.name
 		m.gossip.piggyback(msg)
 	}
-	if m.triesStreams() && (!m.FewPackets || !m.skipsStream(p.ref)) {
+	if m.triesStreams() && (!m.FewPackets || m.table.peers() <= fewPeers || !m.skipsStream(p.ref)) {
 		p.sent++
 		if *protocol.ViewDigest(m.pingStream(p.ref, p.seq)) != p.view {
 			p.view = protocol.NoView

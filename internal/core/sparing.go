@@ -37,13 +37,22 @@ func (m *Machine) sparesSuspect(ref wire.Ref) bool {
 	return s != nil && !s.wants(m.cfg.Name)
 }
 
+// fewPeers is the number of other members up to which relays cannot make up for
+// a lost ping. A node then keeps all of its periodic probes, with both pings.
+const fewPeers = 2
+
+// stillHears reports whether packets have arrived within LoneTime. So few probes
+// fit into that time that their loss alone does not show this node to be alone.
+func (m *Machine) stillHears() bool { return m.FewPackets && m.now-m.health.LastHeard() < m.LoneTime }
+
 // sparedPeriods is the number of periods between the probes of an isolated node,
 // as in a node of memberlist in its worst health.
 const sparedPeriods = 8
 
 // sparesProbe reports whether the probe of this period is left out.
 func (m *Machine) sparesProbe() bool {
-	return m.FewPackets && m.health.Isolated() && m.now < m.probes.periodic.began+sparedPeriods*m.ProbeInterval
+	return m.FewPackets && m.health.Isolated() && (m.solitude.alone || m.table.peers() > fewPeers) &&
+		m.now < m.probes.periodic.began+sparedPeriods*m.ProbeInterval
 }
 
 // spareSample is the number of members that replace silent ones in a pick.

@@ -7,7 +7,7 @@ require (
 	// collide with its replacement of armon/go-metrics.
 	github.com/hashicorp/go-metrics v0.5.0
 	github.com/hashicorp/go-sockaddr v1.0.7
-	github.com/swim-go/swim v0.0.0-20261227202925-05e079d25dc9
+	github.com/swim-go/swim v0.0.0-20261227205348-3bd674d5d4ea
 	golang.org/x/sys v0.49.0
 )
 

@@ -69,8 +69,9 @@
 //   - Such a dial has half of ProbeTimeout, and every fifth has twice
 //     ProbeTimeout. A member whose dials were always slow gets twice its fastest
 //     time. If dials take longer still, raise ProbeTimeout, or nothing heals.
-//   - The node then rests nine times as long. Set SWIM_HEAL=off if dials ignore
-//     their timeout and delay writes, or succeed without reaching the host.
+//   - The node then rests nine times as long as a short dial takes. Set
+//     SWIM_HEAL=off if dials ignore their timeout and delay writes, or succeed
+//     without reaching the host.
 //   - With two or three members, or heavy loss without pings over TCP, a crash
 //     can be known a few probe intervals later than with memberlist.
 //

@@ -43,14 +43,14 @@ func (s *sockets) DialSpare(ctx context.Context, to string) (conn net.Conn, reje
 		return nil, false
 	}
 	d.pending = true
-	timeout := d.timeout
+	timeout := min(max(d.timeout, 2*d.fastest[to]), s.timeout) // a distant member needs longer
+	var extra time.Duration                                    // it earns no rest, which would delay a reunion
 	if d.count++; d.count%longEvery == 0 {
-		timeout *= longFactor
+		extra = max(min(longFactor*d.timeout, s.timeout)-timeout, 0)
 	}
-	timeout = min(max(timeout, 2*d.fastest[to]), s.timeout) // a distant member needs longer
 	d.mu.Unlock()
 	began := time.Now()
-	conn, err := s.dial(ctx, to, timeout, d.rest)
+	conn, err := s.dial(ctx, to, timeout+extra, func(took time.Duration) { d.rest(took - extra) })
 	return conn, err != nil && ctx.Err() == nil && time.Since(began) < timeout/2
 }
 

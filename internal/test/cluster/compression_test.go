@@ -1,0 +1,74 @@
+package cluster_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/swim-go/swim"
+	"github.com/swim-go/swim/codec"
+	"github.com/swim-go/swim/internal/effort"
+	"github.com/swim-go/swim/wire"
+)
+
+// tableBytes returns the number of bytes that a node sends over streams to one
+// that joins a cluster of 60 through it. The member list of some 7 KB
+// compresses well.
+func tableBytes(t *testing.T, n network, configure, joiner func(*swim.Config)) uint64 {
+	t.Helper()
+	seed := n.start("seed", configure)
+	for i := range 60 {
+		n.join(n.start(fmt.Sprintf("node-%02d", i), configure), "seed")
+	}
+	n.waitLive(seed, 61)
+	before := seed.Stats().StreamBytesOut
+	late := n.start("late", joiner)
+	n.join(late, "seed")
+	if got := len(late.Members()); got != 62 {
+		t.Fatalf("the one that joined knows %d members, want 62", got)
+	}
+	return seed.Stats().StreamBytesOut - before
+}
+
+func compressing(c swim.Compression) func(*swim.Config) {
+	return func(cfg *swim.Config) {
+		cfg.Compression, cfg.Meta = c, strings.Repeat("zone=a;rack=7;", 6)
+	}
+}
+
+// Nodes read messages of all settings. The bubbles share the pools of the
+// compressors, too: buffers made in one work in the next.
+func TestCompressionMixes(t *testing.T) {
+	effort.Long(t)
+	sent := make(map[swim.Compression]uint64)
+	all := []swim.Compression{0, swim.CompressStreams, swim.CompressAll, swim.CompressNone}
+	for i, c := range all {
+		bubble(t, func(t *testing.T, n network) {
+			sent[c] = tableBytes(t, n, compressing(c), compressing(all[(i+1)%len(all)]))
+		})
+	}
+	t.Logf("a table of 61: %v", sent)
+	if plain := sent[swim.CompressNone]; plain < 4<<10 || sent[swim.CompressStreams] > plain/2 || sent[swim.CompressAll] > plain/2 || sent[0] > plain/2 {
+		t.Errorf("sent %v bytes by Compression; want the same by default as with CompressStreams, half of CompressNone's at most", sent)
+	}
+}
+
+// markedCodec violates its contract: 0xc1 marks compressed messages.
+type markedCodec struct{ codec.Msgpack }
+
+func (c markedCodec) Append(dst []byte, m *wire.Message) ([]byte, error) {
+	return c.Msgpack.Append(append(dst, 0xc1), m)
+}
+
+// Messages that receivers would take for compressed ones are not sent.
+func TestCodecMustNotMarkMessages(t *testing.T) {
+	for _, c := range []swim.Compression{swim.CompressAll, swim.CompressNone} {
+		bubble(t, func(t *testing.T, n network) {
+			n.start("a")
+			b := n.start("b", func(cfg *swim.Config) { cfg.Codec, cfg.Compression = markedCodec{}, c })
+			if err := b.Join(t.Context(), "a"); err == nil || b.Stats().Drops.EncodeErrors == 0 {
+				t.Errorf("%v: joined with %v, %+v", c, err, b.Stats().Drops)
+			}
+		})
+	}
+}

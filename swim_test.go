@@ -16,7 +16,7 @@ import (
 	"unsafe"
 
 	"github.com/swim-go/swim/internal/node"
-	"github.com/swim-go/swim/internal/repeatable"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/transport"
 	"github.com/swim-go/swim/wire"
 )
@@ -24,7 +24,7 @@ import (
 // Two nodes find each other, exchange messages, and part. The callbacks come in
 // the order that Delegate promises, beginning with NotifyStart within Start.
 func TestTwoNodes(t *testing.T) {
-	repeatable.Test(t, func(t *testing.T) {
+	testenv.Virtual(t, func(t *testing.T) {
 		network := transport.NewMemoryNetwork(1)
 		calls := make(chan string, 99)
 		begin := func(name string, seeds ...string) *Node {

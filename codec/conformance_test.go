@@ -5,11 +5,11 @@ import (
 
 	"github.com/swim-go/swim"
 	"github.com/swim-go/swim/codec"
-	"github.com/swim-go/swim/internal/effort"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/swimtest"
 )
 
 func TestCodecContract(t *testing.T) {
-	effort.Long(t)
+	testenv.Long(t)
 	swimtest.TestCodec(t, func() swim.Codec { return codec.Msgpack{} })
 }

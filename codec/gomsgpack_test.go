@@ -9,7 +9,7 @@ import (
 
 	"github.com/swim-go/swim/codec"
 	"github.com/swim-go/swim/codec/gomsgpack"
-	"github.com/swim-go/swim/internal/effort"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/wire"
 )
 
@@ -115,7 +115,7 @@ func TestGomsgpackVersionsAndTypes(t *testing.T) {
 }
 
 func TestGomsgpackLimits(t *testing.T) {
-	effort.Slow(t)
+	testenv.Slow(t)
 	for _, c := range []struct {
 		before, element string
 		most            int

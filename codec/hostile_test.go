@@ -11,7 +11,7 @@ import (
 	"unsafe"
 
 	"github.com/swim-go/swim/codec"
-	"github.com/swim-go/swim/internal/effort"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/wire"
 )
 
@@ -151,7 +151,7 @@ func TestHostileClaims(t *testing.T) {
 // TestHostileNesting skips trailing fields that are nested as deep as a large
 // frame allows: neither the stack nor the heap may grow.
 func TestHostileNesting(t *testing.T) {
-	effort.Exhaustive(t)
+	testenv.Exhaustive(t)
 	const depth = 1 << 20
 	for name, level := range map[string]string{
 		"arrays":     "\x91",
@@ -175,7 +175,7 @@ func TestHostileNesting(t *testing.T) {
 // TestHostileSmallest decodes the claims that take the least in a packet and so
 // the most memory for each byte of it.
 func TestHostileSmallest(t *testing.T) {
-	effort.Long(t)
+	testenv.Long(t)
 	smallest := []byte("\x96\xc0\xc0\xc0\x00\x00\x00")
 	const n = 60000
 	data := append([]byte("\x98\x01\x02\xa1a\x00\x00\xa0\x00\xdc\xea\x60"), bytes.Repeat(smallest, n)...)
@@ -205,9 +205,9 @@ func TestHostileSmallestBroadcasts(t *testing.T) {
 // TestHostileBytes flips every bit of every golden message, and replaces every
 // byte of the short ones by every other.
 func TestHostileBytes(t *testing.T) {
-	effort.Long(t)
+	testenv.Long(t)
 	vs := vectors(t)
-	for _, name := range effort.Sample(names(vs)) {
+	for _, name := range testenv.Sample(names(vs)) {
 		data := vs[name]
 		attempts, checked := 0, false
 		n := allocated(func() {

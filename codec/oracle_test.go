@@ -10,8 +10,8 @@ import (
 	"github.com/hashicorp/go-msgpack/v2/codec"
 
 	swim "github.com/swim-go/swim/codec"
-	"github.com/swim-go/swim/internal/effort"
 	"github.com/swim-go/swim/internal/protocol"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/wire"
 )
 
@@ -150,7 +150,7 @@ func TestOracleSamples(t *testing.T) {
 }
 
 func TestOracleRandom(t *testing.T) {
-	effort.Exhaustive(t)
+	testenv.Exhaustive(t)
 	for s := *seed; s < *seed+4000; s++ {
 		m := random(rand.New(rand.NewPCG(s, 0)))
 		if checkOracle(t, &m); t.Failed() {
@@ -161,7 +161,7 @@ func TestOracleRandom(t *testing.T) {
 
 // TestOracleCounts has as many claims as where the header of the array grows.
 func TestOracleCounts(t *testing.T) {
-	effort.Exhaustive(t)
+	testenv.Exhaustive(t)
 	for _, n := range []int{0, 1, 15, 16, 65535, 65536} {
 		m := wire.Message{Kind: protocol.Sync}
 		if n > 0 {

@@ -6,8 +6,8 @@ import (
 	"testing"
 
 	"github.com/swim-go/swim/codec"
-	"github.com/swim-go/swim/internal/effort"
 	"github.com/swim-go/swim/internal/protocol"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/wire"
 )
 
@@ -39,7 +39,7 @@ func slack(m *wire.Message) int {
 }
 
 func TestSize(t *testing.T) {
-	effort.Exhaustive(t)
+	testenv.Exhaustive(t)
 	var c codec.Msgpack
 	check := func(m *wire.Message) {
 		t.Helper()
@@ -117,7 +117,7 @@ func TestBroadcastsSizeOnTheirOwn(t *testing.T) {
 // TestSizePlansPackets fills a packet by Size and UpdateSize, as a node does.
 // It must not exceed its budget.
 func TestSizePlansPackets(t *testing.T) {
-	effort.Long(t)
+	testenv.Long(t)
 	var c codec.Msgpack
 	m := wire.Message{Kind: protocol.Ping, Seq: 1, Sender: alice, Target: "bob"}
 	for budget := 100; budget < 3000; budget++ {
@@ -136,7 +136,7 @@ func TestSizePlansPackets(t *testing.T) {
 }
 
 func TestAppendTooMany(t *testing.T) {
-	effort.Long(t)
+	testenv.Long(t)
 	var c codec.Msgpack
 	m := wire.Message{Updates: make([]wire.Update, wire.MaxUpdates)}
 	if got := decode(t, encode(t, &m)); len(got.Updates) != wire.MaxUpdates {

@@ -5,11 +5,11 @@ import (
 
 	"github.com/swim-go/swim"
 	"github.com/swim-go/swim/disseminator"
-	"github.com/swim-go/swim/internal/effort"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/swimtest"
 )
 
 func TestContract(t *testing.T) {
-	effort.Long(t)
+	testenv.Long(t)
 	swimtest.TestDisseminator(t, func() swim.Disseminator { return new(disseminator.Piggyback) })
 }

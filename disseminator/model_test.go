@@ -7,7 +7,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/swim-go/swim/internal/effort"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/wire"
 )
 
@@ -244,9 +244,9 @@ func misfilled(us []wire.Update, prefix int, room wire.Room) string {
 }
 
 func TestModel(t *testing.T) {
-	effort.Long(t)
+	testenv.Long(t)
 	for i, s := range shapes {
-		for _, seed := range effort.Seeds(6, 6) {
+		for _, seed := range testenv.Seeds(6, 6) {
 			if diff := differs(&Piggyback{Max: s.max}, s, seed); diff != "" {
 				t.Fatalf("shape %d, seed %d, %s", i, seed, diff)
 			}

@@ -16,7 +16,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/swim-go/swim/internal/effort"
+	"github.com/swim-go/swim/internal/test/testenv"
 )
 
 // buildFlags leaves out symbols, since linking takes most of the time.
@@ -52,7 +52,7 @@ var notOnWindows = map[string]string{
 // mostly wait, and compares the output of each with its output.txt, in which *
 // stands for any text within a line.
 func TestExamples(t *testing.T) {
-	effort.Long(t)
+	testenv.Long(t)
 	programs := build(t)
 	ctx := untilDeadline(t)
 	outputs := make(map[string]<-chan output)
@@ -99,7 +99,7 @@ func build(t *testing.T) map[string]string {
 			programs[name] += ".exe"
 		}
 	}
-	programs = effort.SampleByName(sample, programs)
+	programs = testenv.SampleByName(sample, programs)
 	var packages []string
 	for name := range programs {
 		packages = append(packages, "./"+name)

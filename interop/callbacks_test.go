@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim/internal/protocol"
-	"github.com/swim-go/swim/internal/repeatable"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/wire"
 )
 
@@ -126,7 +126,7 @@ func TestMessagesOfAPacket(t *testing.T) {
 }
 
 func TestPingAnAddress(t *testing.T) {
-	repeatable.Test(t, func(t *testing.T) {
+	testenv.Virtual(t, func(t *testing.T) {
 		b := newBench(t)
 		go func() {
 			p := make([]byte, maxPacketBytes)
@@ -163,7 +163,7 @@ func TestAFailedMemberIsJoinedAgain(t *testing.T) {
 
 // The state of the other side may be about messages that arrive before it.
 func TestMessagesWaitForAJoin(t *testing.T) {
-	repeatable.Test(t, func(t *testing.T) {
+	testenv.Virtual(t, func(t *testing.T) {
 		var j joins
 		var told []string
 		pass := func(text string) { j.pass(func() { told = append(told, text) }) }

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim"
-	"github.com/swim-go/swim/internal/repeatable"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/transport"
 )
 
@@ -34,7 +34,7 @@ func (s *state) MergeState(from swim.Member, state []byte, _ bool) {
 // Three swim nodes that speak memberlist's protocol among themselves, in virtual
 // time. Those with real members are in benchmarks/interop.
 func TestACluster(t *testing.T) {
-	repeatable.Test(t, func(t *testing.T) {
+	testenv.Virtual(t, func(t *testing.T) {
 		network := transport.NewMemoryNetwork(1)
 		var nodes []*swim.Node
 		var states []*state
@@ -142,7 +142,7 @@ func pair(t *testing.T, network *transport.MemoryNetwork, c Callbacks) (nodes [2
 
 // Programs merge whole databases in an exchange, so there has to be one.
 func TestAJoinIsOneExchange(t *testing.T) {
-	repeatable.Test(t, func(t *testing.T) {
+	testenv.Virtual(t, func(t *testing.T) {
 		var lists atomic.Int32
 		nodes := pair(t, transport.NewMemoryNetwork(1), Callbacks{Merge: func([]Peer) error { lists.Add(1); return nil }})
 		time.Sleep(3 * time.Second)
@@ -160,7 +160,7 @@ func TestAJoinIsOneExchange(t *testing.T) {
 // at any later moment, such as while the new process is leaving.
 func TestAReturnIsOneExchange(t *testing.T) {
 	for _, leaves := range []bool{true, false} {
-		repeatable.Test(t, func(t *testing.T) {
+		testenv.Virtual(t, func(t *testing.T) {
 			var lists atomic.Int32
 			network := transport.NewMemoryNetwork(1)
 			c := Callbacks{Merge: func([]Peer) error { lists.Add(1); return nil }}
@@ -201,7 +201,7 @@ func TestAReturnIsOneExchange(t *testing.T) {
 
 // In a cluster of two, memberlist fails the other member in five to seven seconds.
 func TestTheOtherOfTwoVanishes(t *testing.T) {
-	repeatable.Test(t, func(t *testing.T) {
+	testenv.Virtual(t, func(t *testing.T) {
 		network := transport.NewMemoryNetwork(1)
 		nodes := pair(t, network, Callbacks{})
 		time.Sleep(3 * time.Second)
@@ -228,7 +228,7 @@ func TestTheOtherOfTwoVanishes(t *testing.T) {
 func TestSnapshotFindsOnlyItsOwnMembers(t *testing.T) {
 	for next, want := range map[string]int{"b": 2, "other": 1} {
 		t.Run(next, func(t *testing.T) {
-			repeatable.Test(t, func(t *testing.T) {
+			testenv.Virtual(t, func(t *testing.T) {
 				network, path := transport.NewMemoryNetwork(1), filepath.Join(t.TempDir(), "snapshot")
 				run := func(peer string, seeds ...string) int {
 					var nodes []*swim.Node

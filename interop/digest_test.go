@@ -14,7 +14,7 @@ import (
 
 	"github.com/swim-go/swim"
 	"github.com/swim-go/swim/internal/guest"
-	"github.com/swim-go/swim/internal/repeatable"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/transport"
 )
 
@@ -164,7 +164,7 @@ func TestOnlyDifferentStatesAreSent(t *testing.T) {
 		{"", ""},
 	}
 	for _, sealed := range []bool{false, true} {
-		repeatable.Test(t, func(t *testing.T) {
+		testenv.Virtual(t, func(t *testing.T) {
 			var step atomic.Int32
 			tap, users := syncingPair(t, sealed,
 				func() string { return steps[step.Load()][0] }, func() string { return steps[step.Load()][1] })
@@ -190,7 +190,7 @@ func TestOnlyDifferentStatesAreSent(t *testing.T) {
 
 // States that are serialised from maps differ from call to call.
 func TestAStateThatAlwaysDiffers(t *testing.T) {
-	repeatable.Test(t, func(t *testing.T) {
+	testenv.Virtual(t, func(t *testing.T) {
 		counter := func(name string) func() string {
 			calls := 0
 			return func() string { calls++; return fmt.Sprint(name, calls, large) }
@@ -217,7 +217,7 @@ func TestStateBytesLimitsTheStateDelegate(t *testing.T) {
 		{0, guest.MaxStateBytes + 1, false},
 		{guest.MaxStateBytes + 1, guest.MaxStateBytes + 1, true},
 	} {
-		repeatable.Test(t, func(t *testing.T) {
+		testenv.Virtual(t, func(t *testing.T) {
 			m, err := transport.NewMemoryNetwork(1).Listen(ownAddr)
 			if err != nil {
 				t.Fatal(err)

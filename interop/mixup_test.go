@@ -11,7 +11,7 @@ import (
 	"github.com/swim-go/swim"
 	"github.com/swim-go/swim/internal/guest"
 	"github.com/swim-go/swim/internal/protocol"
-	"github.com/swim-go/swim/internal/repeatable"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/transport"
 	"github.com/swim-go/swim/wire"
 )
@@ -19,7 +19,7 @@ import (
 // A member that joins learns no suspects, so it never becomes a second accuser.
 func TestSuspectThatNoOtherMemberKnowsFails(t *testing.T) {
 	for delay := time.Second; delay < 5*time.Second; delay += time.Second / 2 {
-		repeatable.Test(t, func(t *testing.T) {
+		testenv.Virtual(t, func(t *testing.T) {
 			c := newTroop(t, 3, func(i int, m *transport.Memory, c *Config, s *swim.Config) {
 				withoutSyncs(i, m, c, s)
 				s.Timing.DisableCrashDetection = true
@@ -76,7 +76,7 @@ func TestNoRelayForAnEarlierAddress(t *testing.T) {
 }
 
 func TestSkipStreamPingMayCallTheNode(t *testing.T) {
-	repeatable.Test(t, func(t *testing.T) {
+	testenv.Virtual(t, func(t *testing.T) {
 		started := make(chan *swim.Node, 1)
 		c := newTroop(t, 3, func(i int, _ *transport.Memory, c *Config, s *swim.Config) {
 			if s.Timing.DisableCrashDetection = true; i == 0 {
@@ -139,7 +139,7 @@ func TestNoWatchFromARefusedSource(t *testing.T) {
 
 // Two clusters of one program have the same names.
 func TestNamesakeIsNoConsentToARejoin(t *testing.T) {
-	repeatable.Test(t, func(t *testing.T) {
+	testenv.Virtual(t, func(t *testing.T) {
 		b := newBench(t)
 		b.host.Members = func() []wire.Member { return []wire.Member{b.members["b"]} }
 		b.host.Apply = func(context.Context, *wire.Message, string) error { return errors.New("the list is merged") }
@@ -160,7 +160,7 @@ func TestNamesakeIsNoConsentToARejoin(t *testing.T) {
 }
 
 func TestSendEndsWithItsContext(t *testing.T) {
-	repeatable.Test(t, func(t *testing.T) {
+	testenv.Virtual(t, func(t *testing.T) {
 		b := newBenchWith(t, Config{PlainStreams: true})
 		ctx, cancel := context.WithCancel(t.Context())
 		time.AfterFunc(time.Second, cancel)

@@ -12,7 +12,7 @@ import (
 
 	"github.com/swim-go/swim/internal/guest"
 	"github.com/swim-go/swim/internal/protocol"
-	"github.com/swim-go/swim/internal/repeatable"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/wire"
 )
 
@@ -128,7 +128,7 @@ func TestResponsesToQuestions(t *testing.T) {
 		"compressed": {compress(ack(make([]byte, 2*maxAnswerBytes)...)), "", errQuestionSize},
 		"none":       {nil, "", context.DeadlineExceeded},
 	} {
-		repeatable.Test(t, func(t *testing.T) {
+		testenv.Virtual(t, func(t *testing.T) {
 			if answer, _, err := newBench(t).asks(c.response); string(answer) != c.answer || !errors.Is(err, c.err) {
 				t.Errorf("%s: %.10q, %v; want %q, %v", name, answer, err, c.answer, c.err)
 			}
@@ -137,7 +137,7 @@ func TestResponsesToQuestions(t *testing.T) {
 }
 
 func TestAProcessOfMemberlistIsAskedOnce(t *testing.T) {
-	repeatable.Test(t, func(t *testing.T) {
+	testenv.Virtual(t, func(t *testing.T) {
 		b := newBench(t)
 		for _, want := range []bool{true, false} {
 			if _, opened, err := b.asks(appendAck(nil, questionSeq, nil)); opened != want || !errors.Is(err, guest.ErrMute) {

@@ -10,8 +10,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim"
-	"github.com/swim-go/swim/internal/effort"
-	"github.com/swim-go/swim/internal/repeatable"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/transport"
 )
 
@@ -143,9 +142,9 @@ func newOrdeal(t *testing.T, seed uint64) *ordeal {
 }
 
 func TestRandomHistories(t *testing.T) {
-	for _, seed := range effort.Seeds(16, 300) {
+	for _, seed := range testenv.Seeds(16, 300) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
-			repeatable.Test(t, func(t *testing.T) {
+			testenv.Virtual(t, func(t *testing.T) {
 				o := newOrdeal(t, seed)
 				for range 8 {
 					o.step()

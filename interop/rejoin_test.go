@@ -12,8 +12,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim"
-	"github.com/swim-go/swim/internal/effort"
-	"github.com/swim-go/swim/internal/repeatable"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/transport"
 	"github.com/swim-go/swim/wire"
 )
@@ -43,7 +42,7 @@ func TestAKilledSeedReturnsWithoutAJoin(t *testing.T) {
 	for _, size := range []int{2, 3, 12} {
 		for _, down := range []time.Duration{0, 100 * time.Millisecond, 3 * time.Second, 30 * time.Second} {
 			t.Run(fmt.Sprint(size, down), func(t *testing.T) {
-				repeatable.Test(t, func(t *testing.T) {
+				testenv.Virtual(t, func(t *testing.T) {
 					c := newTroop(t, size, withoutSyncs)
 					if err := c.nodes[0].SetMeta("raises the incarnation"); err != nil {
 						t.Fatal(err)
@@ -84,8 +83,8 @@ func (c *troop) separate(first int) {
 }
 
 func TestOneNodeHealsForAll(t *testing.T) {
-	for _, first := range effort.Sample([]int{2, 8, 14}) {
-		repeatable.Test(t, func(t *testing.T) {
+	for _, first := range testenv.Sample([]int{2, 8, 14}) {
+		testenv.Virtual(t, func(t *testing.T) {
 			c := newTroop(t, 16, func(i int, m *transport.Memory, c *Config, s *swim.Config) {
 				if passive(i, m, c, s); i%3 == 2 { // their tombstones outlast the cut
 					c.ForgetAfter = time.Hour
@@ -105,7 +104,7 @@ func TestOneNodeHealsForAll(t *testing.T) {
 }
 
 func TestAMemberThatReturnsByItselfIsToldOfTheOthers(t *testing.T) {
-	repeatable.Test(t, func(t *testing.T) {
+	testenv.Virtual(t, func(t *testing.T) {
 		c := newTroop(t, 5, passive)
 		_ = c.nodes[4].Close()
 		time.Sleep(2 * time.Minute)
@@ -128,8 +127,8 @@ func TestAMemberThatReturnsByItselfIsToldOfTheOthers(t *testing.T) {
 
 // Without gossip, only the node that joins can tell the others.
 func TestBothSidesAreIntroduced(t *testing.T) {
-	effort.Slow(t)
-	repeatable.Test(t, func(t *testing.T) {
+	testenv.Slow(t)
+	testenv.Virtual(t, func(t *testing.T) {
 		c := newTroop(t, 24, func(i int, m *transport.Memory, c *Config, s *swim.Config) {
 			passive(i, m, c, s)
 			s.Timing.GossipInterval, s.Meta = -1, strings.Repeat("m", 300) // a probe has space for three
@@ -146,7 +145,7 @@ func TestBothSidesAreIntroduced(t *testing.T) {
 }
 
 func TestAFailedMemberIsToldWithoutAStream(t *testing.T) {
-	repeatable.Test(t, func(t *testing.T) {
+	testenv.Virtual(t, func(t *testing.T) {
 		b := newBench(t)
 		go func() {
 			if conn, err := b.peer.AcceptStream(); err == nil {
@@ -189,7 +188,7 @@ func TestOnlyAnotherSideWakesAllMembers(t *testing.T) {
 
 // A node of memberlist sends its gossip with each ack, to any source.
 func TestTheAckOfAFailedMemberAddsNoMember(t *testing.T) {
-	repeatable.Test(t, func(t *testing.T) {
+	testenv.Virtual(t, func(t *testing.T) {
 		b, responds := newBench(t), make(chan bool)
 		delete(b.members, "a")
 		go func() { responds <- b.Responds(t.Context(), wire.Member{Name: "a", Addr: peerAddr}, false) }()
@@ -223,7 +222,7 @@ func TestTheAddressOfAMemberGetsNoPingForAnother(t *testing.T) {
 // No member has found the process failed, so none looks for it. Its program must
 // not take itself for joined while it lacks the state.
 func TestASeedThatRestartsAtOnceGetsTheStateWithTheMembers(t *testing.T) {
-	repeatable.Test(t, func(t *testing.T) {
+	testenv.Virtual(t, func(t *testing.T) {
 		var merged atomic.Bool
 		c := newTroop(t, 4, func(i int, m *transport.Memory, c *Config, s *swim.Config) {
 			withoutSyncs(i, m, c, s)

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim"
-	"github.com/swim-go/swim/internal/repeatable"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/transport"
 )
 
@@ -35,7 +35,7 @@ func (r relayed) ReadPacket(p []byte) (int, string, error) {
 
 func TestProxyOfPacketsThatRestartsFailsNoMember(t *testing.T) {
 	for _, source := range []string{"10.9.9.9:40000", troopAddr(3)} {
-		repeatable.Test(t, func(t *testing.T) {
+		testenv.Virtual(t, func(t *testing.T) {
 			front := &fronts{addr: troopAddr(3)}
 			c := newTroop(t, 6, func(_ int, m *transport.Memory, c *Config, _ *swim.Config) {
 				c.Sockets = relayed{proxied{m, front}, source}

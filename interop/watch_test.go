@@ -12,9 +12,8 @@ import (
 	"time"
 
 	"github.com/swim-go/swim"
-	"github.com/swim-go/swim/internal/effort"
 	"github.com/swim-go/swim/internal/protocol"
-	"github.com/swim-go/swim/internal/repeatable"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/transport"
 	"github.com/swim-go/swim/wire"
 )
@@ -197,7 +196,7 @@ func TestCrashIsKnownAtOnce(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			repeatable.Test(t, func(t *testing.T) {
+			testenv.Virtual(t, func(t *testing.T) {
 				c := newTroop(t, 20, setup)
 				for _, i := range []int{18, 10, 4, 0} {
 					if took := c.kill(i); took > 150*time.Millisecond {
@@ -212,7 +211,7 @@ func TestCrashIsKnownAtOnce(t *testing.T) {
 }
 
 func TestWhoIsWatched(t *testing.T) {
-	for name, c := range effort.SampleByName("memberlist", map[string]struct {
+	for name, c := range testenv.SampleByName("memberlist", map[string]struct {
 		setup   func(int, *transport.Memory, *Config, *swim.Config)
 		watched bool
 	}{
@@ -232,7 +231,7 @@ func TestWhoIsWatched(t *testing.T) {
 		}, true},
 	}) {
 		t.Run(name, func(t *testing.T) {
-			repeatable.Test(t, func(t *testing.T) {
+			testenv.Virtual(t, func(t *testing.T) {
 				troop := newTroop(t, 12, c.setup)
 				time.Sleep(time.Minute)
 				if took := troop.kill(5); c.watched && took > time.Second/2 || !c.watched && took < 4*time.Second {
@@ -245,7 +244,7 @@ func TestWhoIsWatched(t *testing.T) {
 }
 
 func TestProxyThatRestartsFailsNoMember(t *testing.T) {
-	repeatable.Test(t, func(t *testing.T) {
+	testenv.Virtual(t, func(t *testing.T) {
 		front := &fronts{addr: troopAddr(3)}
 		c := newTroop(t, 6, func(_ int, m *transport.Memory, c *Config, _ *swim.Config) {
 			c.Sockets, c.DirectPackets = proxied{Memory: m, front: front}, true
@@ -264,7 +263,7 @@ func TestProxyThatRestartsFailsNoMember(t *testing.T) {
 }
 
 func TestDepartureIsNoCrash(t *testing.T) {
-	repeatable.Test(t, func(t *testing.T) {
+	testenv.Virtual(t, func(t *testing.T) {
 		c := newTroop(t, 8, nil)
 		for _, n := range c.nodes[3:] {
 			if err := n.Leave(t.Context()); err != nil {
@@ -281,7 +280,7 @@ func TestDepartureIsNoCrash(t *testing.T) {
 func TestRestartAtTheSameAddress(t *testing.T) {
 	for gap := time.Duration(0); gap < 120*time.Millisecond; gap += 17 * time.Millisecond {
 		for _, meta := range []string{"", "new"} {
-			repeatable.Test(t, func(t *testing.T) {
+			testenv.Virtual(t, func(t *testing.T) {
 				c := newTroop(t, 6, nil)
 				_ = c.nodes[3].Close()
 				time.Sleep(gap)
@@ -363,7 +362,7 @@ func TestGoodbyeRightAfterTheGreeting(t *testing.T) {
 }
 
 func TestIdleWatch(t *testing.T) {
-	repeatable.Test(t, func(t *testing.T) {
+	testenv.Virtual(t, func(t *testing.T) {
 		b := newBenchWith(t, Config{WatchAll: true, Label: "blue"})
 		b.noteHeard("a", new(record))
 		lasts := func(conn net.Conn) time.Duration { return time.Until(conn.(*stream).Expires()) }

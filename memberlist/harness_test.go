@@ -37,7 +37,7 @@ type cluster struct {
 var samples = make(map[string]int)
 
 // seedNodes makes the choices of nodes follow from SWIM_SEED. These files are also
-// built under other import paths, so they cannot use internal/repeatable.
+// built under other import paths, so they cannot use internal/test/testenv.
 func seedNodes(t *testing.T) {
 	samples[t.Name()]++
 	seed := fmt.Sprintf("SWIM_SEED=%q, sample %d", os.Getenv("SWIM_SEED"), samples[t.Name()])

@@ -9,8 +9,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim"
-	"github.com/swim-go/swim/internal/effort"
-	"github.com/swim-go/swim/internal/repeatable"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/swimtest"
 )
 
@@ -96,7 +95,7 @@ func TestDelegateHasTheMethodsOfNext(t *testing.T) {
 }
 
 func TestContract(t *testing.T) {
-	effort.Long(t)
+	testenv.Long(t)
 	for name, next := range map[string]func() swim.Delegate{
 		"alone":     func() swim.Delegate { return nil },
 		"with next": func() swim.Delegate { r := new(recorder); return withBoth{withPings{r}, withState{r}} },
@@ -110,7 +109,7 @@ func TestContract(t *testing.T) {
 // The next delegate receives all that is not part of a question. Invalid
 // questions and replies are dropped.
 func TestPassThrough(t *testing.T) {
-	repeatable.Test(t, func(t *testing.T) {
+	testenv.Virtual(t, func(t *testing.T) {
 		r := new(recorder)
 		q, other := New(r), New(nil)
 		c := swimtest.NewCluster(t, 2, func(i int, cfg *swim.Config) {

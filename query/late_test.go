@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim"
-	"github.com/swim-go/swim/internal/repeatable"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/swimtest"
 )
 
@@ -22,7 +22,7 @@ func blocking(takes time.Duration) *Queries {
 func TestQuestionBehindSlowCallback(t *testing.T) {
 	for _, blocked := range []time.Duration{time.Second, time.Minute} {
 		t.Run(fmt.Sprint(blocked), func(t *testing.T) {
-			repeatable.Test(t, func(t *testing.T) {
+			testenv.Virtual(t, func(t *testing.T) {
 				queries := []*Queries{New(nil), blocking(blocked)}
 				c := swimtest.NewCluster(t, 2, func(i int, cfg *swim.Config) { cfg.Delegate = queries[i].Delegate() })
 				_ = c.Nodes[0].Send(t.Context(), "node-1", nil)
@@ -51,7 +51,7 @@ func TestQuestionBehindSlowCallback(t *testing.T) {
 
 // The failure of the process before is told while the question waits.
 func TestQuestionToRestartedMember(t *testing.T) {
-	repeatable.Test(t, func(t *testing.T) {
+	testenv.Virtual(t, func(t *testing.T) {
 		queries := []*Queries{blocking(time.Second), New(nil), New(nil)}
 		c := swimtest.NewCluster(t, 3, func(i int, cfg *swim.Config) { cfg.Delegate = queries[i].Delegate() })
 		time.Sleep(5 * time.Second)

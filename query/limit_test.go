@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim"
-	"github.com/swim-go/swim/internal/effort"
+	"github.com/swim-go/swim/internal/test/testenv"
 )
 
 func TestAskRefuses(t *testing.T) {
@@ -127,7 +127,7 @@ func (c *cluster) askAndWait(ctx context.Context) iter.Seq[Answer] {
 // The memory for unread answers is limited. Errors replace those that exceed
 // it.
 func TestUnreadAnswersAreBounded(t *testing.T) {
-	effort.Long(t)
+	testenv.Long(t)
 	const room = maxUnreadBytes / maxAnswerBytes
 	inCluster(t, room+2, func(t *testing.T, c *cluster) {
 		for _, q := range c.queries {

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim"
-	"github.com/swim-go/swim/internal/repeatable"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/swimtest"
 	"github.com/swim-go/swim/tags"
 )
@@ -26,7 +26,7 @@ type cluster struct {
 }
 
 func inCluster(t *testing.T, n int, test func(t *testing.T, c *cluster)) {
-	repeatable.Test(t, func(t *testing.T) {
+	testenv.Virtual(t, func(t *testing.T) {
 		c := &cluster{t: t}
 		for range n {
 			c.queries = append(c.queries, New(nil))
@@ -214,7 +214,7 @@ func TestTwoAskAtOnce(t *testing.T) {
 // A question does not wait for a member that left before the Delegate was told of
 // its join.
 func TestMemberLeavesBeforeItsJoinIsTold(t *testing.T) {
-	repeatable.Test(t, func(t *testing.T) {
+	testenv.Virtual(t, func(t *testing.T) {
 		var queries []*Queries
 		configure := func(i int, c *swim.Config) {
 			queries = append(queries, New(swim.DelegateFuncs{Event: func(e swim.Event) {

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/swim-go/swim"
-	"github.com/swim-go/swim/internal/effort"
+	"github.com/swim-go/swim/internal/test/testenv"
 )
 
 var drawings int
@@ -90,7 +90,7 @@ func TestDiff(t *testing.T) {
 // There is a move for each owner that lacks a key, from a member that has it,
 // and no other.
 func TestDiffHasAllMoves(t *testing.T) {
-	effort.Long(t)
+	testenv.Long(t)
 	for seed := range uint64(10) {
 		rng := seeded(seed)
 		r := newFake(Options{Weight: func(m swim.Member) int { return len(m.Meta) }})

@@ -9,15 +9,14 @@ import (
 	"time"
 
 	"github.com/swim-go/swim"
-	"github.com/swim-go/swim/internal/effort"
-	"github.com/swim-go/swim/internal/repeatable"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/swimtest"
 )
 
 // The nodes of a cluster have the same ring, while members fail, leave and
 // join.
 func TestFollowNodes(t *testing.T) {
-	repeatable.Test(t, func(t *testing.T) {
+	testenv.Virtual(t, func(t *testing.T) {
 		c := swimtest.NewCluster(t, 5, nil)
 		rings := make([]*Ring, 5)
 		for i, node := range c.Nodes {
@@ -56,8 +55,8 @@ func TestFollowNodes(t *testing.T) {
 
 // A new ring makes one snapshot, not one for each member.
 func TestFollowFillsTheRingAtOnce(t *testing.T) {
-	effort.Long(t)
-	repeatable.Test(t, func(t *testing.T) {
+	testenv.Long(t)
+	testenv.Virtual(t, func(t *testing.T) {
 		c := swimtest.NewCluster(t, 20, nil)
 		weighed := 0
 		r := Follow(t.Context(), c.Nodes[0], Options{Weight: func(swim.Member) int { weighed++; return 1 }})
@@ -72,7 +71,7 @@ func TestFollowFillsTheRingAtOnce(t *testing.T) {
 // The ring of a node that stops has its last members, and the channel of
 // changes is closed.
 func TestFollowEndsWithTheNode(t *testing.T) {
-	repeatable.Test(t, func(t *testing.T) {
+	testenv.Virtual(t, func(t *testing.T) {
 		c := swimtest.NewCluster(t, 3, nil)
 		r := Follow(t.Context(), c.Nodes[0], Options{})
 		changes := r.Changes(t.Context())
@@ -92,7 +91,7 @@ func TestFollowEndsWithTheNode(t *testing.T) {
 }
 
 func TestFollowEndsWithItsContext(t *testing.T) {
-	repeatable.Test(t, func(t *testing.T) {
+	testenv.Virtual(t, func(t *testing.T) {
 		c := swimtest.NewCluster(t, 3, nil)
 		ctx, cancel := context.WithCancel(t.Context())
 		r := Follow(ctx, c.Nodes[0], Options{})
@@ -112,7 +111,7 @@ func TestFollowEndsWithItsContext(t *testing.T) {
 // Only changes that move keys are reported. A member that was restarted has
 // lost its own.
 func TestChangesMoveKeys(t *testing.T) {
-	repeatable.Test(t, func(t *testing.T) {
+	testenv.Virtual(t, func(t *testing.T) {
 		c := swimtest.NewCluster(t, 3, nil)
 		r := Follow(t.Context(), c.Nodes[0], Options{})
 		changes := r.Changes(t.Context())
@@ -150,7 +149,7 @@ func TestChangesMoveKeys(t *testing.T) {
 // A reader that is busy skips snapshots, and is not told of changes that were
 // undone.
 func TestSlowReaderOfChanges(t *testing.T) {
-	repeatable.Test(t, func(t *testing.T) {
+	testenv.Virtual(t, func(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
 		r := newFake(Options{}, cluster(2)...)
 		changes := r.Changes(ctx)
@@ -188,7 +187,7 @@ func TestSlowReaderOfChanges(t *testing.T) {
 // The ring reads the list of members while their events wait. A member that is on
 // it for that reason alone, and leaves before its event is read, is removed too.
 func TestFollowRemovesMembersThatLeaveAtOnce(t *testing.T) {
-	repeatable.Test(t, func(t *testing.T) {
+	testenv.Virtual(t, func(t *testing.T) {
 		c := swimtest.NewCluster(t, 1, nil)
 		r := Follow(t.Context(), c.Nodes[0], Options{Weight: func(swim.Member) int {
 			time.Sleep(50 * time.Millisecond) // stands for the drawing of a large ring

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/swim-go/swim"
-	"github.com/swim-go/swim/internal/effort"
+	"github.com/swim-go/swim/internal/test/testenv"
 )
 
 // imbalance returns the share of the member that owns most, as a multiple of
@@ -30,7 +30,7 @@ func named(seed, n int) []swim.Member {
 
 // The bounds are a little above the worst of ten rings in BenchmarkChoice.
 func TestBalance(t *testing.T) {
-	effort.Long(t)
+	testenv.Long(t)
 	for n, bound := range map[int]float64{3: 1.12, 10: 1.2, 100: 1.26, 1000: 1.3} {
 		for seed := range 3 {
 			r := newFake(Options{}, named(seed, n)...)

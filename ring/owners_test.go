@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/swim-go/swim"
-	"github.com/swim-go/swim/internal/effort"
+	"github.com/swim-go/swim/internal/test/testenv"
 )
 
 // The owners of a key are different members. Fewer owners are the first of
@@ -112,7 +112,7 @@ func TestOwnerDoesNotAllocate(t *testing.T) {
 // Lookups work while members come and go, and see each change as a whole: here
 // two members always leave and join together.
 func TestLookupsDuringChanges(t *testing.T) {
-	effort.Long(t)
+	testenv.Long(t)
 	r := newFake(Options{}, cluster(4)...)
 	done := make(chan struct{})
 	var readers sync.WaitGroup

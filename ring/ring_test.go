@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"github.com/swim-go/swim"
-	"github.com/swim-go/swim/internal/effort"
+	"github.com/swim-go/swim/internal/test/testenv"
 )
 
 func seeded(seed uint64) *rand.Rand { return rand.New(rand.NewPCG(seed, 0x5117)) }
@@ -119,7 +119,7 @@ func TestNoChangeNoSnapshot(t *testing.T) {
 // Nodes with the same members agree on all keys, whatever happened before and
 // in which order.
 func TestHistoryDoesNotMatter(t *testing.T) {
-	effort.Long(t)
+	testenv.Long(t)
 	options := Options{Weight: func(m swim.Member) int { return len(m.Meta) }}
 	for seed := range uint64(10) {
 		rng := seeded(seed)

@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"github.com/swim-go/swim"
-	"github.com/swim-go/swim/internal/effort"
+	"github.com/swim-go/swim/internal/test/testenv"
 )
 
 // applicant is a member that asks to be accepted.
@@ -36,7 +36,7 @@ func applicants(t *testing.T) (all []applicant) {
 // send, and in any order. All nodes have to come to the same decision: it may
 // only depend on the name, address, metadata and token.
 func TestAdmissionContract(t *testing.T) {
-	effort.Long(t)
+	testenv.Long(t)
 	for name, newAdmission := range map[string]func() Admission{
 		"AllowNames": func() Admission { return AllowNames("node-*", "db.*") },
 		"DenyNames":  func() Admission { return DenyNames("intruder") },

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/swim-go/swim/internal/effort"
+	"github.com/swim-go/swim/internal/test/testenv"
 )
 
 func TestParseKeyReadsWhatSecretWrites(t *testing.T) {
@@ -110,7 +110,7 @@ func TestKeysDoNotShow(t *testing.T) {
 }
 
 func TestKeyFromPassphrase(t *testing.T) {
-	effort.Long(t)
+	testenv.Long(t)
 	// As another implementation of RFC 9106 computes it, too: nodes of all
 	// versions and languages must get the same key.
 	const want = "8ab4c7e4"
@@ -118,7 +118,7 @@ func TestKeyFromPassphrase(t *testing.T) {
 	if err != nil || key.ID() != want {
 		t.Errorf("id %v, %v; want %s", key.ID(), err, want)
 	}
-	for name, other := range effort.SampleByName("another passphrase", map[string][2]string{
+	for name, other := range testenv.SampleByName("another passphrase", map[string][2]string{
 		"another passphrase": {"correct horse battery stapel", "prod"},
 		"another cluster":    {"correct horse battery staple", "test"},
 	}) {

@@ -6,7 +6,7 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/swim-go/swim/internal/effort"
+	"github.com/swim-go/swim/internal/test/testenv"
 )
 
 func TestVerifyingAgainAllocatesNothing(t *testing.T) {
@@ -49,7 +49,7 @@ func TestRefusingTokensAllocatesLittle(t *testing.T) {
 
 // The goroutines of many streams ask at once.
 func TestVerifierIsConcurrent(t *testing.T) {
-	effort.Long(t)
+	testenv.Long(t)
 	v := verifierOf(t, "prod", 1)
 	var tokens []string
 	for i := range 20 {

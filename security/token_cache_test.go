@@ -7,11 +7,11 @@ import (
 	"time"
 	"unsafe"
 
-	"github.com/swim-go/swim/internal/effort"
+	"github.com/swim-go/swim/internal/test/testenv"
 )
 
 func TestTokenCacheIsBounded(t *testing.T) {
-	effort.Long(t)
+	testenv.Long(t)
 	var c tokenCache
 	c.add("token", "asked for", terms{notAfter: 7})
 	c.add("token", "not asked for", terms{})

@@ -16,9 +16,8 @@ import (
 	"time"
 
 	"github.com/swim-go/swim"
-	"github.com/swim-go/swim/internal/effort"
 	"github.com/swim-go/swim/internal/protocol"
-	"github.com/swim-go/swim/internal/repeatable"
+	"github.com/swim-go/swim/internal/test/testenv"
 )
 
 // privateKey is a private key that is the same in each run.
@@ -121,7 +120,7 @@ func TestExpiryIsNotRemembered(t *testing.T) {
 }
 
 func TestRequireToken(t *testing.T) {
-	repeatable.Test(t, func(t *testing.T) { // in which the time of day is that of 2000
+	testenv.Virtual(t, func(t *testing.T) { // in which the time of day is that of 2000
 		admit := All(AllowNetworks(netip.MustParsePrefix("10.0.0.0/8")), RequireToken("prod", publicKey(1)))
 		m := swim.Member{Name: "db-1", Addr: "10.1.2.3:7946"}
 		token := sign(t, 1, Grant{Name: "db-1", Cluster: "prod", NotAfter: time.Now().Add(time.Hour)})
@@ -243,7 +242,7 @@ func TestRequireTokenChecksTheKeys(t *testing.T) {
 
 // No token passes that differs from a good one in anything.
 func TestEveryFlippedBitOfATokenIsRefused(t *testing.T) {
-	effort.Long(t)
+	testenv.Long(t)
 	v := verifierOf(t, "prod", 1)
 	for addr, g := range map[string]Grant{
 		"":            {Name: "a", Cluster: "prod"},

@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim"
-	"github.com/swim-go/swim/internal/effort"
+	"github.com/swim-go/swim/internal/test/testenv"
 )
 
 const (
@@ -164,7 +164,7 @@ func TestSRVIsLookedUpAgain(t *testing.T) {
 }
 
 func TestSilentTargetLeavesTheOthers(t *testing.T) {
-	effort.Slow(t)
+	testenv.Slow(t)
 	z := new(zone)
 	z.set("_swim._udp.test", recordSRV, record(1, 1, "silent.test"), record(2, 2, "good.test"))
 	z.set("good.test", recordA, ip("127.0.0.1"))

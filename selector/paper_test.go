@@ -4,7 +4,7 @@ import (
 	"math/rand/v2"
 	"testing"
 
-	"github.com/swim-go/swim/internal/effort"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/wire"
 )
 
@@ -125,7 +125,7 @@ var churns = []churn{
 // passed-1+r = n-1. Likewise probes+r <= n throughout the next traversal, n
 // being the largest since it began. So m waits n-1 and then n at most.
 func TestPaperRoundRobinBound(t *testing.T) {
-	effort.Exhaustive(t)
+	testenv.Exhaustive(t)
 	worst := 0.0
 	for _, c := range churns {
 		for seed := range uint64(5) {
@@ -186,7 +186,7 @@ func (l *leaky) Remove(ref wire.Ref) {
 
 // The checker finds these mistakes.
 func TestBoundCheckerCatchesMistakes(t *testing.T) {
-	effort.Long(t)
+	testenv.Long(t)
 	mistakes := map[string]func() chooser{
 		"joiner behind an unmoved cursor": func() chooser { return new(unmoved) },
 		"joiner anywhere":                 func() chooser { return new(plain) },

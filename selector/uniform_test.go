@@ -6,7 +6,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/swim-go/swim/internal/effort"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/wire"
 )
 
@@ -43,7 +43,7 @@ func spread(s sampler, seed uint64) float64 {
 }
 
 func TestSampleIsUniform(t *testing.T) {
-	effort.Long(t)
+	testenv.Long(t)
 	for seed := range uint64(3) {
 		if x := spread(sample, seed); x > critical[60] {
 			t.Errorf("seed %d: chi-square %.1f over 60 results, want at most %.1f", seed, x, critical[60])
@@ -76,7 +76,7 @@ func window(dst, list []wire.Ref, n int, except wire.Ref, rng *rand.Rand) []wire
 }
 
 func TestUniformityCheckerCatchesMistakes(t *testing.T) {
-	effort.Long(t)
+	testenv.Long(t)
 	for name, s := range map[string]sampler{"neighbour": neighbour, "window": window} {
 		if x := spread(s, 0); x <= critical[60] {
 			t.Errorf("%s: chi-square %.1f, want more than %.1f", name, x, critical[60])

@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"github.com/swim-go/swim/internal/core"
-	"github.com/swim-go/swim/internal/effort"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/internal/sim"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/selector"
 	"github.com/swim-go/swim/wire"
 )
@@ -115,10 +115,10 @@ func inZones(own string) core.Selector { return newNamed(own) }
 // Updates reach all members as fast as with the selector that knows no zones,
 // and costs the links between the zones a quarter.
 func TestZonedEpidemic(t *testing.T) {
-	effort.Exhaustive(t)
+	testenv.Exhaustive(t)
 	const claims = 20
 	sizes := []int{180, 90, 30}
-	for seed := range uint64(effort.Rounds(1, 2)) {
+	for seed := range uint64(testenv.Rounds(1, 2)) {
 		var uniform, zoned outcome
 		newRegion(seed, sizes, nil).announce(claims, &uniform)
 		newRegion(seed, sizes, inZones).announce(claims, &zoned)
@@ -141,7 +141,7 @@ var largeAndLone = append([]int{270, 4, 3, 2}, slices.Repeat([]int{1}, 20)...)
 
 // Members of very small zones hear all there is to hear, be they many or few.
 func TestZonedEpidemicAmongSmallZones(t *testing.T) {
-	effort.Exhaustive(t)
+	testenv.Exhaustive(t)
 	lone := slices.Repeat([]int{1}, 120)
 	const claims = 40
 	for name, sizes := range map[string][]int{
@@ -149,7 +149,7 @@ func TestZonedEpidemicAmongSmallZones(t *testing.T) {
 		"all of one":       lone[:20],
 		"more than limits": lone,
 	} {
-		for seed := range uint64(effort.Rounds(1, 2)) {
+		for seed := range uint64(testenv.Rounds(1, 2)) {
 			var o outcome
 			newRegion(seed, sizes, inZones).announce(claims, &o)
 			if o.missing > 5 {
@@ -162,7 +162,7 @@ func TestZonedEpidemicAmongSmallZones(t *testing.T) {
 // What a quarter of the service does to a lone member: it is left to the
 // digests and syncs.
 func TestEpidemicCheckerCatchesNeglect(t *testing.T) {
-	effort.Exhaustive(t)
+	testenv.Exhaustive(t)
 	var o outcome
 	r := newRegion(1, largeAndLone, func(own string) core.Selector {
 		return &neglectful{named: newNamed(own), own: own}

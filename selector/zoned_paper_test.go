@@ -4,7 +4,7 @@ import (
 	"math/rand/v2"
 	"testing"
 
-	"github.com/swim-go/swim/internal/effort"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/wire"
 )
 
@@ -37,7 +37,7 @@ func (h *homely) Next(rng *rand.Rand) (wire.Ref, bool) {
 // SWIM section 4.3: zones or not, successive selections of the same target are
 // at most 2n-1 periods apart.
 func TestPaperZonedBound(t *testing.T) {
-	effort.Exhaustive(t)
+	testenv.Exhaustive(t)
 	worst := 0.0
 	for _, c := range churns {
 		for seed := range uint64(5) {

@@ -6,7 +6,7 @@ import (
 	"math/rand/v2"
 	"testing"
 
-	"github.com/swim-go/swim/internal/effort"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/wire"
 )
 
@@ -80,7 +80,7 @@ func unfair(newSelector func(own string) chooser) string {
 }
 
 func TestZonedHearsAsMuchAsRoundRobin(t *testing.T) {
-	effort.Long(t)
+	testenv.Long(t)
 	for _, k := range []uint8{0, 1, 16, 255} {
 		if problem := unfair(func(own string) chooser { return &Zoned{Own: own, Zone: byMeta, Thinning: k} }); problem != "" {
 			t.Errorf("Thinning %d: %s", k, problem)
@@ -92,7 +92,7 @@ func TestZonedHearsAsMuchAsRoundRobin(t *testing.T) {
 func between(k float64, a, b int) float64 { return min(1, max(1/k, 4/float64(min(a, b)))) }
 
 func TestZonedShareBetweenZones(t *testing.T) {
-	effort.Long(t)
+	testenv.Long(t)
 	for i, sizes := range clusters {
 		for _, k := range []uint8{1, 4, 16} {
 			_, crossed := traffic(uint64(i), sizes, func(own string) chooser { return &Zoned{Own: own, Zone: byMeta, Thinning: k} })

@@ -6,13 +6,13 @@ import (
 	"time"
 
 	"github.com/swim-go/swim"
-	"github.com/swim-go/swim/internal/repeatable"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/swimtest"
 )
 
 // A paused node is silent, and notices the pause afterwards.
 func TestPause(t *testing.T) {
-	repeatable.Test(t, func(t *testing.T) {
+	testenv.Virtual(t, func(t *testing.T) {
 		c := swimtest.NewCluster(t, 2, nil)
 		c.Pause(0)
 		c.Pause(1)
@@ -38,7 +38,7 @@ func TestPause(t *testing.T) {
 
 // A node that stays paused fails, and returns when it resumes.
 func TestLongPause(t *testing.T) {
-	repeatable.Test(t, func(t *testing.T) {
+	testenv.Virtual(t, func(t *testing.T) {
 		c := swimtest.NewCluster(t, 5, nil)
 		c.Pause(0)
 		c.AwaitMembers()
@@ -53,7 +53,7 @@ func TestLongPause(t *testing.T) {
 }
 
 func TestPausedNodesEnd(t *testing.T) {
-	repeatable.Test(t, func(t *testing.T) {
+	testenv.Virtual(t, func(t *testing.T) {
 		c := swimtest.NewCluster(t, 8, nil)
 		c.Pause(0)
 		time.Sleep(100 * time.Millisecond)

@@ -12,15 +12,14 @@ import (
 	"time"
 
 	"github.com/swim-go/swim"
-	"github.com/swim-go/swim/internal/effort"
-	"github.com/swim-go/swim/internal/repeatable"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/swimtest"
 	"github.com/swim-go/swim/transport"
 )
 
 // The example of the package comment.
 func TestFailover(t *testing.T) {
-	repeatable.Test(t, func(t *testing.T) {
+	testenv.Virtual(t, func(t *testing.T) {
 		c := swimtest.NewCluster(t, 3, nil)
 		c.Kill(2)
 		c.AwaitMembers()
@@ -31,7 +30,7 @@ func TestFailover(t *testing.T) {
 }
 
 func TestPartitionedSidesAgreeWithinThemselves(t *testing.T) {
-	repeatable.Test(t, func(t *testing.T) {
+	testenv.Virtual(t, func(t *testing.T) {
 		c := swimtest.NewCluster(t, 5, nil)
 		left, right := c.Nodes[:2], c.Nodes[2:]
 		c.Partition([]int{0, 1}, []int{2, 3, 4})
@@ -55,7 +54,7 @@ func TestPartitionedSidesAgreeWithinThemselves(t *testing.T) {
 }
 
 func TestConfigureReachesEachNode(t *testing.T) {
-	repeatable.Test(t, func(t *testing.T) {
+	testenv.Virtual(t, func(t *testing.T) {
 		const nodes = 8
 		c := swimtest.NewCluster(t, nodes, func(i int, cfg *swim.Config) {
 			cfg.Name = fmt.Sprintf("db-%d", i)
@@ -77,7 +76,7 @@ func TestConfigureReachesEachNode(t *testing.T) {
 
 // Tests can set faults of the network: updates take the delay of its links.
 func TestFaultsApply(t *testing.T) {
-	repeatable.Test(t, func(t *testing.T) {
+	testenv.Virtual(t, func(t *testing.T) {
 		c := swimtest.NewCluster(t, 2, nil)
 		c.Network.SetFaults(transport.Faults{MinDelay: 70 * time.Millisecond, MaxDelay: 70 * time.Millisecond})
 		start := time.Now()
@@ -92,7 +91,7 @@ func TestFaultsApply(t *testing.T) {
 }
 
 func TestRunningNodes(t *testing.T) {
-	repeatable.Test(t, func(t *testing.T) {
+	testenv.Virtual(t, func(t *testing.T) {
 		c := swimtest.NewCluster(t, 3, nil)
 		if err := c.Nodes[0].Leave(t.Context()); err != nil {
 			t.Fatal(err)
@@ -141,7 +140,7 @@ func (j *judge) Fatalf(format string, args ...any) {
 
 // Await fails after a time, and lists the members that each node knows.
 func TestAwaitGivesUp(t *testing.T) {
-	repeatable.Test(t, func(t *testing.T) {
+	testenv.Virtual(t, func(t *testing.T) {
 		j := &judge{TB: t}
 		c := swimtest.NewCluster(j, 2, nil)
 		defer func() {
@@ -161,13 +160,13 @@ func TestAwaitGivesUp(t *testing.T) {
 // The connections of a killed node are closed, and those of a vanished one stay
 // silent. So the others know of the first at once, and of the second by probes.
 func TestKillAndVanish(t *testing.T) {
-	effort.Long(t)
+	testenv.Long(t)
 	for name, end := range map[string]func(c *swimtest.Cluster){
 		"kill":   func(c *swimtest.Cluster) { c.Kill(2) },
 		"vanish": func(c *swimtest.Cluster) { c.Vanish(2) },
 	} {
 		t.Run(name, func(t *testing.T) {
-			repeatable.Test(t, func(t *testing.T) {
+			testenv.Virtual(t, func(t *testing.T) {
 				c := swimtest.NewCluster(t, 3, nil)
 				client, err := c.Network.Listen("client")
 				if err != nil {
@@ -206,7 +205,7 @@ func TestKillAndVanish(t *testing.T) {
 // A new cluster knows at once of a killed node, as an old one does.
 func TestKillAtOnce(t *testing.T) {
 	for _, size := range []int{2, 5, 32} {
-		repeatable.Test(t, func(t *testing.T) {
+		testenv.Virtual(t, func(t *testing.T) {
 			c := swimtest.NewCluster(t, size, nil)
 			began := time.Now()
 			c.Kill(size - 1)
@@ -220,7 +219,7 @@ func TestKillAtOnce(t *testing.T) {
 
 // Vanish reports a node that it cannot make silent.
 func TestVanishNeedsTheNetwork(t *testing.T) {
-	repeatable.Test(t, func(t *testing.T) {
+	testenv.Virtual(t, func(t *testing.T) {
 		j := &judge{TB: t}
 		other := transport.NewMemoryNetwork(1)
 		c := swimtest.NewCluster(j, 2, func(_ int, cfg *swim.Config) { cfg.Transport, _ = other.Listen(cfg.Name) })
@@ -235,7 +234,7 @@ func TestVanishNeedsTheNetwork(t *testing.T) {
 
 // The log of the test has the warnings of the nodes.
 func TestNodesLogToTheTest(t *testing.T) {
-	repeatable.Test(t, func(t *testing.T) {
+	testenv.Virtual(t, func(t *testing.T) {
 		l := &log{TB: t}
 		c := swimtest.NewCluster(l, 3, nil)
 		c.Partition([]int{0}, []int{1, 2})

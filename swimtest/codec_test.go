@@ -11,14 +11,14 @@ import (
 
 	"github.com/swim-go/swim"
 	"github.com/swim-go/swim/codec"
-	"github.com/swim-go/swim/internal/effort"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/wire"
 )
 
 var errBroken = errors.New("broken")
 
 func TestGoodCodec(t *testing.T) {
-	effort.Long(t)
+	testenv.Long(t)
 	TestCodec(t, func() swim.Codec { return faultyCodec{} })
 }
 
@@ -67,7 +67,7 @@ var good codec.Msgpack
 var sink []byte // keeps useless allocations from being optimized away
 
 func TestBrokenCodecs(t *testing.T) {
-	effort.Long(t)
+	testenv.Long(t)
 	made := func(c faultyCodec) func(*testing.T) func() swim.Codec {
 		return always(func() swim.Codec { return c })
 	}

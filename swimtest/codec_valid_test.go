@@ -8,14 +8,14 @@ import (
 	"github.com/klauspost/compress/snappy"
 
 	"github.com/swim-go/swim"
-	"github.com/swim-go/swim/internal/effort"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/wire"
 )
 
 // The suite demands nothing that only MessagePack has. examples/customcodec
 // shows the same for JSON.
 func TestOtherFormatsPass(t *testing.T) {
-	effort.Exhaustive(t)
+	testenv.Exhaustive(t)
 	made := 0
 	for name, newCodec := range map[string]func() swim.Codec{
 		"tagged fields":    func() swim.Codec { return tagged{} },

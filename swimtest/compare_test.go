@@ -13,7 +13,7 @@ import (
 
 	"github.com/swim-go/swim"
 	"github.com/swim-go/swim/codec"
-	"github.com/swim-go/swim/internal/effort"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/selector"
 	"github.com/swim-go/swim/transport"
 	"github.com/swim-go/swim/wire"
@@ -89,7 +89,7 @@ func wantRows(t *testing.T, variants map[string]func(int, *swim.Config), pattern
 }
 
 func TestCompareBrokenVariants(t *testing.T) {
-	effort.Exhaustive(t)
+	testenv.Exhaustive(t)
 	shared := new(selector.RoundRobin)
 	wantRows(t, map[string]func(int, *swim.Config){
 		"blind":  func(_ int, cfg *swim.Config) { cfg.Selector = new(probesNone) },
@@ -143,7 +143,7 @@ func (s *blockedSelector) Add(ref wire.Ref, m wire.Member, rng *rand.Rand) {
 func (*blockedSelector) Remove(wire.Ref) { select {} }
 
 func TestBlockedRunIsAbandoned(t *testing.T) {
-	effort.Long(t)
+	testenv.Long(t)
 	v := &contender{configure: func(_ int, cfg *swim.Config) { cfg.Selector = &blockedSelector{early: true} }}
 	if got := v.runInRealTime(t, 4, 100*time.Millisecond).failure; !strings.Contains(got, "stood still for 100ms: a layer blocks") {
 		t.Errorf("the failure is %q", got)
@@ -152,7 +152,7 @@ func TestBlockedRunIsAbandoned(t *testing.T) {
 
 // The protocol holds a lock while the selector blocks, which stops virtual time.
 func TestCompareBlockedSelector(t *testing.T) {
-	effort.Exhaustive(t)
+	testenv.Exhaustive(t)
 	wantRows(t, map[string]func(int, *swim.Config){
 		"blocks": func(_ int, cfg *swim.Config) { cfg.Selector = new(blockedSelector) },
 	}, "default N N N N N 0$", "blocks .*a layer blocks")
@@ -205,7 +205,7 @@ func outsideBubbles(t *testing.T) map[string]func(int, *swim.Config) {
 }
 
 func TestCompareRehearses(t *testing.T) {
-	effort.Slow(t)
+	testenv.Slow(t)
 	t.Parallel() // it mostly waits
 	for name, configure := range outsideBubbles(t) {
 		v := &contender{configure: configure}
@@ -216,7 +216,7 @@ func TestCompareRehearses(t *testing.T) {
 }
 
 func TestCompareInRealTime(t *testing.T) {
-	effort.Exhaustive(t)
+	testenv.Exhaustive(t)
 	variants := outsideBubbles(t)
 	variants["locks"] = func(_ int, cfg *swim.Config) {
 		var mu sync.Mutex

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"github.com/swim-go/swim/internal/effort"
+	"github.com/swim-go/swim/internal/test/testenv"
 )
 
 // broken is a layer with one fault that the suite has to find.
@@ -36,11 +36,11 @@ func catches[L any](t *testing.T, sentences []sentence[L], inBubble bool, all []
 	for _, b := range all {
 		caught[b.sentence] = true
 	}
-	for _, b := range effort.Sample(all) {
+	for _, b := range testenv.Sample(all) {
 		t.Run(b.fault, func(t *testing.T) {
 			for _, s := range sentences {
 				want := s.name == b.sentence || slices.Contains(b.also, s.name)
-				if !want && (s.broad || s.name == b.races || !effort.All()) {
+				if !want && (s.broad || s.name == b.races || !testenv.All()) {
 					continue
 				}
 				t.Run(s.name, func(t *testing.T) {

@@ -8,11 +8,11 @@ import (
 	"time"
 
 	"github.com/swim-go/swim"
-	"github.com/swim-go/swim/internal/effort"
+	"github.com/swim-go/swim/internal/test/testenv"
 )
 
 func TestGoodDelegates(t *testing.T) {
-	effort.Long(t)
+	testenv.Long(t)
 	for name, newDelegate := range map[string]delegates{
 		"that does nothing": func() swim.Delegate { return swim.DelegateFuncs{} },
 		"with all methods":  func() swim.Delegate { return newFaultyDelegate(nil) },
@@ -78,7 +78,7 @@ const (
 )
 
 func TestBrokenDelegates(t *testing.T) {
-	effort.Long(t)
+	testenv.Long(t)
 	like := func(alter func(d *faultyDelegate)) func(*testing.T) delegates {
 		return always(func() swim.Delegate { return newFaultyDelegate(alter) })
 	}

@@ -8,7 +8,7 @@ import (
 
 	"github.com/swim-go/swim"
 	"github.com/swim-go/swim/disseminator"
-	"github.com/swim-go/swim/internal/effort"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/wire"
 )
 
@@ -140,13 +140,13 @@ func (q *listQueue) Forget(name string) {
 func (q *listQueue) Len() int { return len(q.entries) + q.drift }
 
 func TestListQueuePasses(t *testing.T) {
-	effort.Long(t)
+	testenv.Long(t)
 	TestDisseminator(t, queueWith(beforeCause))
 }
 
 // The number of dropped updates that an array holds depends on when it grew last.
 func TestReslicedQueueIsBounded(t *testing.T) {
-	effort.Slow(t)
+	testenv.Slow(t)
 	for _, limit := range []int{300, 330, 1000} {
 		disseminatorIsBounded(t, func() swim.Disseminator { return &listQueue{sliced: limit} })
 	}

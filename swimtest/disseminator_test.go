@@ -7,12 +7,12 @@ import (
 
 	"github.com/swim-go/swim"
 	"github.com/swim-go/swim/disseminator"
-	"github.com/swim-go/swim/internal/effort"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/wire"
 )
 
 func TestGoodDisseminator(t *testing.T) {
-	effort.Long(t)
+	testenv.Long(t)
 	TestDisseminator(t, func() swim.Disseminator { return new(faultyDisseminator) })
 }
 
@@ -64,7 +64,7 @@ func endless() swim.Disseminator {
 }
 
 func TestBrokenDisseminators(t *testing.T) {
-	effort.Long(t)
+	testenv.Long(t)
 	like := func(s func() swim.Disseminator) func(*testing.T) func() swim.Disseminator { return always(s) }
 	catches(t, disseminatorSentences, false, slices.Concat(subtleDisseminators(), []broken[func() swim.Disseminator]{
 		{

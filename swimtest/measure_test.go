@@ -11,8 +11,7 @@ import (
 
 	"github.com/swim-go/swim"
 	"github.com/swim-go/swim/codec"
-	"github.com/swim-go/swim/internal/effort"
-	"github.com/swim-go/swim/internal/repeatable"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/security"
 	"github.com/swim-go/swim/selector"
 	"github.com/swim-go/swim/swimtest"
@@ -26,7 +25,7 @@ func quietNodes(_ int, cfg *swim.Config) { cfg.Logger = slog.New(slog.DiscardHan
 // its network when configure is called.
 func measured(t *testing.T, n int, configure func(cfg *swim.Config)) (r swimtest.Report) {
 	t.Helper()
-	repeatable.Test(t, func(t *testing.T) {
+	testenv.Virtual(t, func(t *testing.T) {
 		c := swimtest.NewCluster(t, 0, nil)
 		for range n {
 			c.Start(func(i int, cfg *swim.Config) {
@@ -119,11 +118,11 @@ func (s *starving) Add(ref wire.Ref, m wire.Member, rng *rand.Rand) {
 
 // Each figure moves when the thing that it measures does.
 func TestMeasureMoves(t *testing.T) {
-	effort.Long(t)
+	testenv.Long(t)
 	const n = 8
 	type report = swimtest.Report
 	key, base := security.GenerateKey(), measured(t, n, func(*swim.Config) {})
-	for name, c := range effort.SampleByName("fatter codec", map[string]struct {
+	for name, c := range testenv.SampleByName("fatter codec", map[string]struct {
 		configure func(*swim.Config)
 		moved     func(report) bool
 	}{
@@ -166,7 +165,7 @@ func TestMeasureMoves(t *testing.T) {
 	}) {
 		t.Run(name, func(t *testing.T) {
 			if name == "short timeouts" { // fifty times as many probes
-				effort.Exhaustive(t)
+				testenv.Exhaustive(t)
 			}
 			if r := measured(t, n, c.configure); !c.moved(r) {
 				t.Errorf("%+v\nthe default has\n%+v", r, base)
@@ -186,7 +185,7 @@ func TestMeasureSeesCompression(t *testing.T) {
 
 // Each member sends 2,000 bytes a second that fit in no packet.
 func TestMeasureCountsStreams(t *testing.T) {
-	repeatable.Test(t, func(t *testing.T) {
+	testenv.Virtual(t, func(t *testing.T) {
 		c := swimtest.NewCluster(t, 4, func(i int, cfg *swim.Config) {
 			quietNodes(i, cfg)
 			cfg.Compression, cfg.Delegate = swim.CompressNone, swim.DelegateFuncs{}
@@ -211,7 +210,7 @@ func TestMeasureCountsStreams(t *testing.T) {
 
 // At 10 % loss, 19 % of the probes or their responses are lost: about 90 here.
 func TestMeasureLosesPackets(t *testing.T) {
-	repeatable.Test(t, func(t *testing.T) {
+	testenv.Virtual(t, func(t *testing.T) {
 		c := swimtest.NewCluster(t, 8, quietNodes)
 		c.Measure()
 		var repeated uint64
@@ -226,7 +225,7 @@ func TestMeasureLosesPackets(t *testing.T) {
 }
 
 func TestMeasureSaysNever(t *testing.T) {
-	repeatable.Test(t, func(t *testing.T) {
+	testenv.Virtual(t, func(t *testing.T) {
 		c := swimtest.NewCluster(t, 4, quietNodes)
 		c.Partition([]int{0}, []int{1, 2, 3})
 		r := c.Measure()
@@ -239,7 +238,7 @@ func TestMeasureSaysNever(t *testing.T) {
 }
 
 func TestMeasureRestores(t *testing.T) {
-	repeatable.Test(t, func(t *testing.T) {
+	testenv.Virtual(t, func(t *testing.T) {
 		metas := []string{"", "role=db", `{"role": "db"}`, "z=1&a=2"}
 		c := swimtest.NewCluster(t, 8, func(i int, cfg *swim.Config) {
 			quietNodes(i, cfg)
@@ -283,7 +282,7 @@ func fatalOf(t *testing.T, f func(testing.TB)) (said string) {
 }
 
 func TestMeasureAgain(t *testing.T) {
-	repeatable.Test(t, func(t *testing.T) {
+	testenv.Virtual(t, func(t *testing.T) {
 		said := fatalOf(t, func(tb testing.TB) {
 			c := swimtest.NewCluster(tb, 8, quietNodes)
 			c.Kill(0) // and not yet detected
@@ -325,7 +324,7 @@ func TestSocketsInABubble(t *testing.T) {
 		t.Fatal(err)
 	}
 	_ = udp.Close() // its type is enough
-	repeatable.Test(t, func(t *testing.T) {
+	testenv.Virtual(t, func(t *testing.T) {
 		said := fatalOf(t, func(tb testing.TB) {
 			swimtest.NewCluster(tb, 1, func(_ int, cfg *swim.Config) { cfg.Transport = withoutStreams{udp} })
 		})
@@ -337,11 +336,11 @@ func TestSocketsInABubble(t *testing.T) {
 
 // The documentation of Compare shows this for a variant that wraps its endpoint.
 func TestMeasureWrappedEndpoints(t *testing.T) {
-	effort.Slow(t)
+	testenv.Slow(t)
 	variant := func(_ int, cfg *swim.Config) {
 		cfg.Transport = struct{ swim.StreamTransport }{cfg.Transport.(*transport.Memory)}
 	}
-	repeatable.Test(t, func(t *testing.T) {
+	testenv.Virtual(t, func(t *testing.T) {
 		c := swimtest.NewCluster(t, 0, nil)
 		for range 32 {
 			c.Start(func(i int, cfg *swim.Config) {

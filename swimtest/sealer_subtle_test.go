@@ -11,7 +11,7 @@ import (
 	"testing"
 
 	"github.com/swim-go/swim"
-	"github.com/swim-go/swim/internal/effort"
+	"github.com/swim-go/swim/internal/test/testenv"
 )
 
 // countingSealer is a valid sealer as a user may write it: AES-GCM with a nonce
@@ -138,7 +138,7 @@ func (s *countingSealer) Open(dst, sealed, header []byte) ([]byte, error) {
 }
 
 func TestCountingSealerPasses(t *testing.T) {
-	effort.Slow(t)
+	testenv.Slow(t)
 	TestSealer(t, func(*testing.T) swim.Sealer { return sealerWith("")() })
 }
 

@@ -9,12 +9,12 @@ import (
 	"testing"
 
 	"github.com/swim-go/swim"
-	"github.com/swim-go/swim/internal/effort"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/security"
 )
 
 func TestGoodSealer(t *testing.T) {
-	effort.Long(t)
+	testenv.Long(t)
 	TestSealer(t, func(t *testing.T) swim.Sealer { return goodSealer(t, 1) })
 }
 
@@ -55,7 +55,7 @@ func (s *faultySealer) Overhead() int { return s.Sealer.Overhead() - s.less }
 func (s *faultySealer) Validate() error { return s.validate }
 
 func TestBrokenSealers(t *testing.T) {
-	effort.Long(t)
+	testenv.Long(t)
 	faulty := func(s faultySealer) func(*testing.T) func() swim.Sealer {
 		return func(t *testing.T) func() swim.Sealer {
 			return func() swim.Sealer {

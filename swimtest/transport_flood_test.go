@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim"
-	"github.com/swim-go/swim/internal/effort"
+	"github.com/swim-go/swim/internal/test/testenv"
 )
 
 // framed sends packets over TCP, each after its length. It gives up in the
@@ -127,7 +127,7 @@ func (f *framed) Close() error {
 }
 
 func TestFloodFindsTruncatedPackets(t *testing.T) {
-	effort.Slow(t)
+	testenv.Slow(t)
 	t.Parallel() // it mostly waits
 	for name, hangUp := range map[string]bool{"goes on": false, "hangs up": true} {
 		t.Run(name, func(t *testing.T) {

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim"
-	"github.com/swim-go/swim/internal/repeatable"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/transport"
 )
 
@@ -282,7 +282,7 @@ func TestHangingTransportFails(t *testing.T) {
 		"(*faultyTransport).Close": func(_ testing.TB, listen network) { _ = listen().Close() },
 		"Close of a transport":     func(_ testing.TB, listen network) { listen() },
 	} {
-		repeatable.Test(t, func(t *testing.T) {
+		testenv.Virtual(t, func(t *testing.T) {
 			w, began := new(witness), time.Now()
 			observe(w, t, &guarded([]sentence[network]{{check: check}})[0], hanging)
 			took, said := time.Since(began), w.said()

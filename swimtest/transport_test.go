@@ -13,13 +13,12 @@ import (
 	"time"
 
 	"github.com/swim-go/swim"
-	"github.com/swim-go/swim/internal/effort"
-	"github.com/swim-go/swim/internal/repeatable"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/transport"
 )
 
 func TestGoodTransport(t *testing.T) {
-	effort.Slow(t)
+	testenv.Slow(t)
 	t.Parallel() // it mostly waits
 	n := transport.NewMemoryNetwork(1)
 	TestTransport(t, func(t *testing.T) swim.Transport { return named{listenMemory(t, n)} })
@@ -27,7 +26,7 @@ func TestGoodTransport(t *testing.T) {
 
 // A transport without streams.
 func TestGoodTransportWithoutStreams(t *testing.T) {
-	effort.Slow(t)
+	testenv.Slow(t)
 	t.Parallel() // it mostly waits
 	n := transport.NewMemoryNetwork(1)
 	TestTransport(t, func(t *testing.T) swim.Transport { return struct{ swim.Transport }{listenMemory(t, n)} })
@@ -97,7 +96,7 @@ func networkOf(alter func(t *testing.T, s *faultyTransport)) func(t *testing.T) 
 }
 
 func TestBrokenTransports(t *testing.T) {
-	effort.Long(t)
+	testenv.Long(t)
 	catches(t, packetSentences, true, append([]broken[network]{
 		{
 			fault: "large packets are altered", sentence: "Packets arrive unaltered",
@@ -461,7 +460,7 @@ func amongDead(alter func(s *faultyTransport, dead func(addr string) bool)) func
 
 // The number of open files is known only where /proc exists.
 func TestOpenFilesAreFreed(t *testing.T) {
-	effort.Exhaustive(t)
+	testenv.Exhaustive(t)
 	if openFiles() == 0 {
 		t.Skip("this system does not tell")
 	}
@@ -470,7 +469,7 @@ func TestOpenFilesAreFreed(t *testing.T) {
 			continue
 		}
 		w := new(witness)
-		repeatable.Test(t, func(t *testing.T) {
+		testenv.Virtual(t, func(t *testing.T) {
 			observe(w, t, &s, networkOf(func(t *testing.T, s *faultyTransport) {
 				f, err := os.Open(os.DevNull)
 				if err != nil {

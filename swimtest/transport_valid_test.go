@@ -9,8 +9,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim"
-	"github.com/swim-go/swim/internal/effort"
-	"github.com/swim-go/swim/internal/repeatable"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/transport"
 )
 
@@ -39,7 +38,7 @@ type uncomparableConn struct {
 
 // Unusual transports with which a cluster works pass, and get advice in the log.
 func TestUnusualTransportsPass(t *testing.T) {
-	effort.Slow(t)
+	testenv.Slow(t)
 	all := slices.Concat(streamSentences, idleSentences, transportClusterSentences)
 	for name, c := range map[string]struct {
 		sentences []sentence[network]
@@ -77,11 +76,11 @@ func TestUnusualTransportsPass(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			if c.sentences[0].name == packetSentences[0].name {
-				effort.Exhaustive(t) // their busy loops take seconds on one processor
+				testenv.Exhaustive(t) // their busy loops take seconds on one processor
 			}
 			w := new(witness)
 			for _, s := range c.sentences {
-				repeatable.Test(t, func(t *testing.T) { observe(w, t, &s, c.bind) })
+				testenv.Virtual(t, func(t *testing.T) { observe(w, t, &s, c.bind) })
 			}
 			if w.Failed() || !strings.Contains(w.said(), c.logs) {
 				t.Errorf("failed: %v, want a pass that logs %q; it said:\n%s", w.Failed(), c.logs, w.said())

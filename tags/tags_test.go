@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/swim-go/swim/internal/effort"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/tags"
 )
 
@@ -92,7 +92,7 @@ func TestSet(t *testing.T) {
 // TestRandomTags compares with package net/url, which stands for other
 // languages.
 func TestRandomTags(t *testing.T) {
-	effort.Long(t)
+	testenv.Long(t)
 	rng := rand.New(rand.NewPCG(*seed, 1))
 	const letters = "abc&=%+ ;#\"\x00\xff\xc3\xa9~/"
 	text := func(least int) string {

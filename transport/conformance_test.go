@@ -14,14 +14,14 @@ import (
 	"time"
 
 	"github.com/swim-go/swim"
-	"github.com/swim-go/swim/internal/effort"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/swimtest"
 	"github.com/swim-go/swim/transport"
 )
 
 // Each transport here keeps the contract of the seam it is made for.
 func TestContract(t *testing.T) {
-	effort.Long(t)
+	testenv.Long(t)
 	memory, tlsConfig := transport.NewMemoryNetwork(1), cluster(t)
 	for name, listen := range map[string]func(t *testing.T) (swim.Transport, error){
 		"Memory": func(*testing.T) (swim.Transport, error) { return memory.Listen("") },
@@ -45,7 +45,7 @@ func TestContract(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			if name != "UDP over IPv4" {
-				effort.Slow(t)
+				testenv.Slow(t)
 			}
 			swimtest.TestTransport(t, func(t *testing.T) swim.Transport {
 				tr, err := listen(t)
@@ -61,7 +61,7 @@ func TestContract(t *testing.T) {
 // A network that loses every fifth packet, repeats, delays and reorders keeps
 // it too.
 func TestContractOverBadNetwork(t *testing.T) {
-	effort.Exhaustive(t)
+	testenv.Exhaustive(t)
 	memory := transport.NewMemoryNetwork(1)
 	memory.SetFaults(transport.Faults{
 		Loss: 0.2, Duplicate: 0.2, MaxDelay: 5 * time.Millisecond, Reorder: 0.2,

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim"
-	"github.com/swim-go/swim/internal/effort"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/swimtest"
 	"github.com/swim-go/swim/transport"
 	"github.com/swim-go/swim/transport/upgrade"
@@ -59,7 +59,7 @@ func overOwnSockets(t *testing.T, secure func() transport.TLSConfig, dials *atom
 }
 
 func TestContractOverOwnSockets(t *testing.T) {
-	effort.Slow(t)
+	testenv.Slow(t)
 	for name, secure := range map[string]func() transport.TLSConfig{"TCP": nil, "TLS": cluster(t)} {
 		t.Run(name, func(t *testing.T) {
 			swimtest.TestTransport(t, func(t *testing.T) swim.Transport { return overOwnSockets(t, secure, new(atomic.Int64)) })
@@ -68,14 +68,14 @@ func TestContractOverOwnSockets(t *testing.T) {
 }
 
 func TestTCPOverOwnSockets(t *testing.T) {
-	effort.Slow(t)
+	testenv.Slow(t)
 	t.Parallel() // it waits most of the time
 	var dials atomic.Int64
 	c := swimtest.NewCluster(t, 3, func(_ int, cfg *swim.Config) { cfg.Transport = overOwnSockets(t, nil, &dials) })
 	began := time.Now()
 	c.Kill(2)
 	c.AwaitMembers()
-	if took := time.Since(began); effort.All() && took > 10*time.Second || dials.Load() == 0 {
+	if took := time.Since(began); testenv.All() && took > 10*time.Second || dials.Load() == 0 {
 		t.Errorf("a kill was known after %v, with %d calls of Dial", took, dials.Load())
 	}
 }

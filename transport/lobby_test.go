@@ -7,14 +7,14 @@ import (
 	"runtime"
 	"testing"
 
-	"github.com/swim-go/swim/internal/effort"
+	"github.com/swim-go/swim/internal/test/testenv"
 )
 
 // Connections of which nothing comes keep out neither packets nor streams of
 // others, whether they stay silent at once or after their preamble, and
 // whichever hosts they come from.
 func TestSilentConnectionsKeepNobodyOut(t *testing.T) {
-	effort.Long(t)
+	testenv.Long(t)
 	if runtime.GOOS != "linux" {
 		t.Skip("only Linux has several hosts on loopback")
 	}

@@ -10,7 +10,7 @@ import (
 	"time"
 	"unsafe"
 
-	"github.com/swim-go/swim/internal/effort"
+	"github.com/swim-go/swim/internal/test/testenv"
 )
 
 func viewOf(b []byte) string { return unsafe.String(&b[0], len(b)) }
@@ -26,7 +26,7 @@ func within(t *testing.T, what string, got uint64, tries int, p float64) {
 }
 
 func TestLossAndDuplication(t *testing.T) {
-	effort.Long(t)
+	testenv.Long(t)
 	const packets = 20_000
 	for _, f := range []Faults{
 		{},

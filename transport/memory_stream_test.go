@@ -12,7 +12,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/swim-go/swim/internal/effort"
+	"github.com/swim-go/swim/internal/test/testenv"
 )
 
 // inBubble runs a test on a virtual clock, with endpoints a and b of a network.
@@ -57,12 +57,12 @@ func TestStreamDelaysAreExact(t *testing.T) {
 // TestStreamDelaysInRealTime: outside of a bubble, the clock advances between
 // two calls of time.Now.
 func TestStreamDelaysInRealTime(t *testing.T) {
-	effort.Long(t)
+	testenv.Long(t)
 	n := NewMemoryNetwork(1)
 	n.SetFaults(Faults{MaxDelay: 50 * time.Microsecond})
 	a, b := listenMemory(t, n, "a"), listenMemory(t, n, "b")
 	p := []byte("x")
-	for range effort.Rounds(1, 5) {
+	for range testenv.Rounds(1, 5) {
 		out, in := openStream(t, a, b)
 		out.SetDeadline(time.Now().Add(patience))
 		in.SetDeadline(time.Now().Add(patience))

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim/internal/address"
-	"github.com/swim-go/swim/internal/effort"
+	"github.com/swim-go/swim/internal/test/testenv"
 )
 
 // receive returns the packets that wait at m, without blocking.
@@ -134,7 +134,7 @@ func TestMemoryQueueIsBounded(t *testing.T) {
 }
 
 func TestMemoryFlightIsBounded(t *testing.T) {
-	effort.Slow(t)
+	testenv.Slow(t)
 	synctest.Test(t, func(t *testing.T) {
 		n := NewMemoryNetwork(1)
 		n.SetFaults(Faults{MinDelay: time.Second})

@@ -12,13 +12,13 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/swim-go/swim/internal/effort"
+	"github.com/swim-go/swim/internal/test/testenv"
 )
 
 var errTimeout = os.ErrDeadlineExceeded
 
 func TestManyConnectionsOfOneHost(t *testing.T) {
-	effort.Long(t)
+	testenv.Long(t)
 	if runtime.GOOS != "linux" {
 		t.Skip("only Linux has a second host on loopback")
 	}
@@ -116,12 +116,12 @@ func TestIdleCallerMakesRoom(t *testing.T) {
 
 // TestSlowConnectionsAreEnded: those that say nothing, or draw it out.
 func TestSlowConnectionsAreEnded(t *testing.T) {
-	effort.Long(t)
+	testenv.Long(t)
 	t.Parallel() // it waits most of the time
 	opening := preamble(forPackets)
 	begun := append(opening[:], 0, 100, 'x')
 	second := append(append(opening[:], 0, 1, 'x'), begun[preambleBytes:]...)
-	for name, c := range effort.SampleByName("mute", map[string]struct {
+	for name, c := range testenv.SampleByName("mute", map[string]struct {
 		begin []byte
 		drip  bool // and on and on, byte by byte
 	}{

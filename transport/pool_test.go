@@ -11,7 +11,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/swim-go/swim/internal/effort"
+	"github.com/swim-go/swim/internal/test/testenv"
 )
 
 // deaf listens for connections for packets and calls serve with each.
@@ -86,7 +86,7 @@ func TestSlowPeerDelaysNobody(t *testing.T) {
 // TestSlowPeerIsGivenUp: one that does not read, whether or not it is silent
 // too.
 func TestSlowPeerIsGivenUp(t *testing.T) {
-	effort.Long(t)
+	testenv.Long(t)
 	for name, serve := range map[string]func(net.Conn){
 		"silent": accepts,
 		"talks": func(c net.Conn) {
@@ -156,7 +156,7 @@ func TestPeerThatVanished(t *testing.T) {
 
 // TestRestartedPeerIsFoundAgain: and the time until then costs few dials.
 func TestRestartedPeerIsFoundAgain(t *testing.T) {
-	effort.Long(t)
+	testenv.Long(t)
 	t.Parallel() // it waits most of the time
 	a, b := listenTCP(t, TCPConfig{}), listenTCP(t, TCPConfig{})
 	ask(t, a, b, "before")
@@ -194,7 +194,7 @@ func TestStreamEndsTheRest(t *testing.T) {
 // TestLastLook: when this process was stopped, the time for a sign of life has
 // passed, and yet it is here.
 func TestLastLook(t *testing.T) {
-	effort.Long(t)
+	testenv.Long(t)
 	a := listenTCP(t, TCPConfig{})
 	out, in := openStream(t, a, a)
 	s := a.newSession(netip.MustParseAddrPort("127.0.0.1:1"), true)
@@ -281,7 +281,7 @@ func TestWritingDelaysNoIdleTimeout(t *testing.T) {
 }
 
 func TestIdleConnectionsAreClosed(t *testing.T) {
-	effort.Long(t)
+	testenv.Long(t)
 	none := func(peer string, err error) { t.Errorf("told of %s: %v", peer, err) }
 	a := listenTCP(t, TCPConfig{IdleTimeout: 50 * time.Millisecond, Trouble: none})
 	b := listenTCP(t, TCPConfig{Trouble: none})

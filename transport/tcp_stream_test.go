@@ -6,7 +6,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/swim-go/swim/internal/effort"
+	"github.com/swim-go/swim/internal/test/testenv"
 )
 
 func TestStreamsThatWaitAreBounded(t *testing.T) {
@@ -55,7 +55,7 @@ func TestStreamThatNobodyAccepts(t *testing.T) {
 
 // TestStreamsHaveNoDeadline: the deadline for the preamble is removed.
 func TestStreamsHaveNoDeadline(t *testing.T) {
-	effort.Exhaustive(t)
+	testenv.Exhaustive(t)
 	t.Parallel() // it waits most of the time
 	const timeout = 500 * time.Millisecond
 	ca := newAuthority(t)

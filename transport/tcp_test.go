@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim/internal/address"
-	"github.com/swim-go/swim/internal/effort"
+	"github.com/swim-go/swim/internal/test/testenv"
 )
 
 // connecting are the kinds of endpoints that carry packets over connections.
@@ -35,7 +35,7 @@ var connecting = []struct {
 // TestConnectionsAreTransports runs the tests that all transports share, but
 // for those that expect the sender of a packet to be the address it listens on.
 func TestConnectionsAreTransports(t *testing.T) {
-	effort.Long(t)
+	testenv.Long(t)
 	all := kinds
 	t.Cleanup(func() { kinds = all })
 	kinds = connecting

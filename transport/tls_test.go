@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/swim-go/swim/internal/effort"
+	"github.com/swim-go/swim/internal/test/testenv"
 )
 
 func TestIdentityOfPacketsAndStreams(t *testing.T) {
@@ -240,7 +240,7 @@ func TestVerifyConnectionIsCalled(t *testing.T) {
 
 // TestSlowHandshakesAreEnded and bounded, as connections without TLS are.
 func TestSlowHandshakesAreEnded(t *testing.T) {
-	effort.Slow(t)
+	testenv.Slow(t)
 	ca := newAuthority(t)
 	c := ca.config("a")
 	c.Timeout, c.MaxPerHost = 100*time.Millisecond, 4
@@ -324,7 +324,7 @@ func TestAuthoritiesRotate(t *testing.T) {
 // TestConnectionsAge: a peer has to show its certificate again, at the latest
 // when it expires.
 func TestConnectionsAge(t *testing.T) {
-	effort.Exhaustive(t)
+	testenv.Exhaustive(t)
 	t.Parallel() // it waits most of the time
 	ca := newAuthority(t)
 	aging := ca.config("a")

@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim/internal/address"
-	"github.com/swim-go/swim/internal/effort"
+	"github.com/swim-go/swim/internal/test/testenv"
 )
 
 // either has the methods that all transports share, those of
@@ -222,14 +222,14 @@ func second[T, U any](_ T, _ U, err error) error { return err }
 // TestCloseAtAnyMoment closes an endpoint, twice at once, while everything is
 // done to it, and expects all calls to end with net.ErrClosed.
 func TestCloseAtAnyMoment(t *testing.T) {
-	effort.Long(t)
+	testenv.Long(t)
 	for _, k := range kinds {
 		t.Run(k.name, func(t *testing.T) {
 			a, b := k.pair(t) // the first socket of a process opens files that stay
 			a.Close()
 			b.Close()
 			goroutines, files := runtime.NumGoroutine(), openFiles()
-			rounds := effort.Rounds(8, 100)
+			rounds := testenv.Rounds(8, 100)
 			for round := range rounds {
 				a, b := k.pair(t)
 				closeUnderLoad(t, a, b, round*100/rounds)

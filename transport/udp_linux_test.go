@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/swim-go/swim/internal/effort"
+	"github.com/swim-go/swim/internal/test/testenv"
 )
 
 // mute returns an address to which connecting hangs: the queue of its listener
@@ -41,7 +41,7 @@ func mute(t *testing.T) string {
 }
 
 func TestUDPDialEndsEarly(t *testing.T) {
-	effort.Long(t)
+	testenv.Long(t)
 	for _, c := range []struct {
 		name string
 		end  func(u *UDP, cancel func())

@@ -5,7 +5,7 @@ import (
 	"math/rand/v2"
 	"testing"
 
-	"github.com/swim-go/swim/internal/effort"
+	"github.com/swim-go/swim/internal/test/testenv"
 )
 
 // The truth table of precedence: for each pair of states, whether a claim a
@@ -91,7 +91,7 @@ func domain() []Member {
 }
 
 func TestSupersedesIsAStrictTotalOrder(t *testing.T) {
-	effort.Long(t)
+	testenv.Long(t)
 	all := domain()
 	for i := range all {
 		for j := range all {

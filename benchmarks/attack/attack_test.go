@@ -17,13 +17,13 @@ import (
 	"github.com/swim-go/swim/codec"
 	"github.com/swim-go/swim/internal/envelope"
 	"github.com/swim-go/swim/internal/protocol"
-	"github.com/swim-go/swim/internal/repeatable"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/transport"
 	"github.com/swim-go/swim/wire"
 )
 
 func TestPaceHoldsItsRate(t *testing.T) {
-	repeatable.Test(t, func(t *testing.T) {
+	testenv.Virtual(t, func(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
 		defer cancel()
 		calls := 0
@@ -202,7 +202,7 @@ func TestPlanIsChecked(t *testing.T) {
 // The command fails if, and only if, a running node is accused. Among invented
 // members, only its failure counts.
 func TestAccused(t *testing.T) {
-	repeatable.Test(t, func(t *testing.T) {
+	testenv.Virtual(t, func(t *testing.T) {
 		network := transport.NewMemoryNetwork(1)
 		c, err := cluster.Start(t.Context(), minNodes, func(name string) (swim.Transport, error) { return network.Listen(name) })
 		if err != nil {

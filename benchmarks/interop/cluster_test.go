@@ -16,7 +16,7 @@ import (
 	"github.com/hashicorp/memberlist"
 
 	"github.com/swim-go/swim"
-	"github.com/swim-go/swim/internal/effort"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/interop"
 )
 
@@ -112,7 +112,7 @@ func eventually(t *testing.T, what string, ok func() bool) {
 // can cause count only with SWIM_TESTS=all.
 func drops(n *swim.Node) swim.Drops {
 	d := n.Stats().Drops
-	if !effort.All() {
+	if !testenv.All() {
 		d.ReadErrors, d.WriteErrors, d.DialErrors = 0, 0, 0
 	}
 	return d

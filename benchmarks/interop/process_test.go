@@ -14,7 +14,7 @@ import (
 
 	"github.com/swim-go/swim"
 	"github.com/swim-go/swim/benchmarks/internal/harness"
-	"github.com/swim-go/swim/internal/effort"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/interop"
 )
 
@@ -35,7 +35,7 @@ func TestMain(m *testing.M) {
 		}
 		return
 	}
-	if !effort.All() {
+	if !testenv.All() {
 		_ = flag.Set("test.parallel", "32") // the tests mostly wait; -parallel overrides it
 	}
 	os.Exit(m.Run())
@@ -61,7 +61,7 @@ func startProcess(t *testing.T, seed string) *harness.Process {
 // Memberlist forgives a pause of three seconds. So must a swim node, since the
 // others believe its first report of a failure.
 func TestAPauseIsForgiven(t *testing.T) {
-	effort.Exhaustive(t) // a stall of the machine adds to the pause
+	testenv.Exhaustive(t) // a stall of the machine adds to the pause
 	t.Parallel()
 	first := startTheirs(t, "first", nil)
 	var ours []*swim.Node
@@ -94,7 +94,7 @@ func TestARestart(t *testing.T) {
 	first := startTheirs(t, "first", func(c *memberlist.Config) {
 		// By default, memberlist refuses the new address for GossipToTheDeadTime,
 		// and then learns of it within PushPullInterval. Each is 30 seconds.
-		if !effort.All() {
+		if !testenv.All() {
 			c.GossipToTheDeadTime, c.PushPullInterval = time.Second, time.Second
 		}
 	})

@@ -12,7 +12,7 @@ import (
 	"github.com/swim-go/swim"
 	"github.com/swim-go/swim/benchmarks/internal/cluster"
 	"github.com/swim-go/swim/benchmarks/internal/report"
-	"github.com/swim-go/swim/internal/repeatable"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/transport"
 )
 
@@ -27,7 +27,7 @@ func climbed(t *testing.T, l ladder, faults transport.Faults) map[string]float64
 		n.SetFaults(faults)
 		return func(name string) (swim.Transport, error) { return n.Listen(name) }
 	}
-	repeatable.Test(t, func(t *testing.T) {
+	testenv.Virtual(t, func(t *testing.T) {
 		if err := l.climb(t.Context(), report.To(&lines, &report.Options{JSON: true})); err != nil {
 			t.Fatal(err)
 		}

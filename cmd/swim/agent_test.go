@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim"
-	"github.com/swim-go/swim/internal/effort"
+	"github.com/swim-go/swim/internal/test/testenv"
 )
 
 // The command line wins over the file, and tags of both count.
@@ -100,7 +100,7 @@ func TestManager(t *testing.T) {
 
 // A program reads all events, and is started again when it stops reading.
 func TestHook(t *testing.T) {
-	effort.Long(t)
+	testenv.Long(t)
 	folder := t.TempDir()
 	program, out := filepath.Join(folder, "program"), filepath.Join(folder, "out")
 	if err := os.WriteFile(program, []byte("#!/bin/sh\nread line; echo \"$line\" >>"+out+"\ngrep -q bob "+out+" || exec sleep 60 <&- >&- 2>&-\n"), 0o700); err != nil {

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/swim-go/swim/internal/control"
-	"github.com/swim-go/swim/internal/repeatable"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/ops/status"
 )
 
@@ -16,7 +16,7 @@ func TestDoctorNamesFlagsOnlyForSwim(t *testing.T) {
 		{"", `another -name\n +change -name\n`},
 		{"memberlist", `another Config\.Name\n +change Config\.Name\n`},
 	} {
-		repeatable.Test(t, func(t *testing.T) {
+		testenv.Virtual(t, func(t *testing.T) {
 			serveCommands(t, http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 				control.Respond(w, status.Report{Protocol: c.protocol, Findings: findings}, nil)
 			}))

@@ -15,8 +15,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim"
-	"github.com/swim-go/swim/internal/effort"
-	"github.com/swim-go/swim/internal/repeatable"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/interop"
 	"github.com/swim-go/swim/ops/status"
 	"github.com/swim-go/swim/query"
@@ -56,7 +55,7 @@ func serveCommands(t *testing.T, h http.Handler) {
 // bubble runs a test in virtual time with ada, bob and cora. Commands run at
 // bob.
 func bubble(t *testing.T, test func(*testing.T, *swimtest.Cluster)) {
-	repeatable.Test(t, func(t *testing.T) {
+	testenv.Virtual(t, func(t *testing.T) {
 		c, key := swimtest.NewCluster(t, 0, nil), security.GenerateKey()
 		c.Network.SetFaults(transport.Faults{MinDelay: time.Millisecond, MaxDelay: time.Millisecond})
 		for _, name := range []string{"ada", "bob", "cora"} {
@@ -148,7 +147,7 @@ func TestKeyStatusIsFresh(t *testing.T) {
 
 // JSON takes six bytes for each zero.
 func TestPayloadLimits(t *testing.T) {
-	effort.Slow(t)
+	testenv.Slow(t)
 	defer func(before *os.File) { os.Stdin = before }(os.Stdin)
 	bubble(t, func(t *testing.T, _ *swimtest.Cluster) {
 		for _, c := range []struct {
@@ -191,7 +190,7 @@ func TestEvents(t *testing.T) {
 }
 
 func TestStoppedAgent(t *testing.T) {
-	repeatable.Test(t, func(t *testing.T) {
+	testenv.Virtual(t, func(t *testing.T) {
 		serveCommands(t, http.HandlerFunc(func(http.ResponseWriter, *http.Request) { <-t.Context().Done() }))
 		for _, line := range []string{"members", "members -watch", "events", "query x", "keys rotate", "doctor"} {
 			began := time.Now()
@@ -228,7 +227,7 @@ func TestSimWithoutAgreement(t *testing.T) {
 
 // Without the refusal, "keys status" would say that no member has keys.
 func TestCommandsInAClusterOfMemberlist(t *testing.T) {
-	repeatable.Test(t, func(t *testing.T) {
+	testenv.Virtual(t, func(t *testing.T) {
 		network := transport.NewMemoryNetwork(1)
 		for i, name := range []string{"ada", "bob"} {
 			sockets, err := network.Listen(fmt.Sprintf("10.0.0.%d:7946", i))

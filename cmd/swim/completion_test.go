@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/swim-go/swim/internal/repeatable"
+	"github.com/swim-go/swim/internal/test/testenv"
 )
 
 func serveNames(t *testing.T, names ...string) {
@@ -25,7 +25,7 @@ func serveNames(t *testing.T, names ...string) {
 }
 
 func TestCandidates(t *testing.T) {
-	repeatable.Test(t, func(t *testing.T) {
+	testenv.Virtual(t, func(t *testing.T) {
 		serveNames(t, "ada", "bob:7946", "-json", "c,d", "e\u202e")
 		for line, want := range map[string]string{
 			"mem":                       "words members",
@@ -63,7 +63,7 @@ func TestCandidates(t *testing.T) {
 
 // Bash replaces only the end of a word that has a colon or a quote.
 func TestCandidatesForBash(t *testing.T) {
-	repeatable.Test(t, func(t *testing.T) {
+	testenv.Virtual(t, func(t *testing.T) {
 		serveNames(t, "bob:7946", "a b", "a$(b)")
 		for _, c := range []struct{ line, end, want string }{
 			{"swim ping bob:7", "7", "7946\n"},

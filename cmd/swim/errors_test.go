@@ -31,7 +31,7 @@ func libraryMessages(t *testing.T) (texts []string) {
 	for _, folder := range []string{".", "internal/*", "ops/status", "query", "security", "seeds", "tags", "transport"} {
 		files, _ := filepath.Glob(filepath.Join("../..", folder, "*.go"))
 		for _, file := range files {
-			if regexp.MustCompile(`_test|guest|wrappers|memory|internal.(sim|promises|faults|repeatable|effort|unwrap)`).MatchString(file) {
+			if regexp.MustCompile(`_test|guest|wrappers|memory|internal.(sim|faults|test|unwrap)`).MatchString(file) {
 				continue
 			}
 			parsed, err := parser.ParseFile(token.NewFileSet(), file, nil, parser.SkipObjectResolution)

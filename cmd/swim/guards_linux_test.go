@@ -18,7 +18,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim"
-	"github.com/swim-go/swim/internal/effort"
+	"github.com/swim-go/swim/internal/test/testenv"
 )
 
 // logged waits for a record, and returns the value of its attribute addr.
@@ -80,7 +80,7 @@ func (y yielding) Write(p []byte) (int, error) {
 // Clients exceed one limit after another, on the page and on the socket, and read
 // nothing. The agent needs no more memory than the manifest gives it.
 func TestOverloadFitsThePod(t *testing.T) {
-	effort.Exhaustive(t)
+	testenv.Exhaustive(t)
 	const podMiB = 128
 	p := newAgentProcess(t, "-http", "127.0.0.1:0", "-http-hosts", "127.0.0.1")
 	manifest, err := os.ReadFile("../../ops/deploy/kubernetes/swim.yaml")

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/swim-go/swim/internal/repeatable"
+	"github.com/swim-go/swim/internal/test/testenv"
 )
 
 func TestHelpOfEachCommand(t *testing.T) {
@@ -72,12 +72,12 @@ func TestVersion(t *testing.T) {
 	for _, line := range []string{"version", "-version", "--version"} {
 		expect(t, line+" -socket /no/socket", 0, `^swim v1.2.3, commit 1a2b.*`+runtime.GOOS+`.*\n$`)
 	}
-	repeatable.Test(t, func(t *testing.T) {
+	testenv.Virtual(t, func(t *testing.T) {
 		serveCommands(t, agentWith("v9"))
 		expect(t, "version", 0, `\nagent v9 runs v9, v9\n$`)
 		expect(t, "version -json", 0, `^\{"version":"v1.2.3","commit":"1a2b".*"agent":\{"name":"v9","version":"v9"`)
 	})
-	repeatable.Test(t, func(t *testing.T) {
+	testenv.Virtual(t, func(t *testing.T) {
 		serveCommands(t, http.HandlerFunc(func(http.ResponseWriter, *http.Request) { <-t.Context().Done() }))
 		began := time.Now()
 		if expect(t, "version", 0, `^swim v1.2.3.*\n.*did not answer`); time.Since(began) > 2*time.Second {

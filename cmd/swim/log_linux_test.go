@@ -19,7 +19,7 @@ import (
 	"unsafe"
 
 	"github.com/swim-go/swim"
-	"github.com/swim-go/swim/internal/effort"
+	"github.com/swim-go/swim/internal/test/testenv"
 )
 
 // processVariable makes the test binary run as the command.
@@ -42,7 +42,7 @@ type process struct {
 }
 
 func newProcess(t *testing.T, args ...string) *process {
-	effort.Long(t)
+	testenv.Long(t)
 	folder, err := os.MkdirTemp("", "swim") // t.TempDir can be too long for a socket
 	succeed(t, err)
 	t.Cleanup(func() { _ = os.RemoveAll(folder) })
@@ -226,7 +226,7 @@ func (p *process) notifySocket(full bool) net.Conn {
 
 // In each state of its output, the agent starts, reloads, responds and leaves.
 func TestAgentOutlivesItsOutput(t *testing.T) {
-	for name, fault := range effort.SampleByName("no reader", outputFaults) {
+	for name, fault := range testenv.SampleByName("no reader", outputFaults) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			peer, err := swim.Start(swim.Config{Name: "peer", Bind: "127.0.0.1:0", Logger: slog.New(slog.DiscardHandler)})
@@ -277,7 +277,7 @@ func TestAgentWritesFromTheBackground(t *testing.T) {
 
 // An output that works again gets the records of the meantime.
 func TestLogResumes(t *testing.T) {
-	effort.Slow(t)
+	testenv.Slow(t)
 	for name, fault := range map[string]func(p *process) (repair func() io.Reader){
 		"FIFO gets a new reader": func(p *process) func() io.Reader {
 			path := filepath.Join(p.Dir, "fifo")
@@ -335,7 +335,7 @@ func TestLastRecordsAreWritten(t *testing.T) {
 // print, it ends with the same status.
 func TestFailedStartEnds(t *testing.T) {
 	log := new(output)
-	for name, to := range effort.SampleByName("read", map[string]func(p *process) io.Writer{
+	for name, to := range testenv.SampleByName("read", map[string]func(p *process) io.Writer{
 		"read":      func(*process) io.Writer { return log },
 		"no reader": func(p *process) io.Writer { return p.brokenPipe() },
 		"full pipe": func(p *process) io.Writer { _, w := p.fullPipe(); return w },

@@ -11,7 +11,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/swim-go/swim/internal/effort"
+	"github.com/swim-go/swim/internal/test/testenv"
 )
 
 // device is an output that takes a number of bytes. Then it fails with err, or
@@ -53,7 +53,7 @@ var deviceFaults = map[string]error{"blocked": nil, "busy": syscall.EAGAIN, "ful
 // An output fails within a line. When it works again, each record is either
 // whole and in its place, or counted there, at any level.
 func TestLogCountsLostRecords(t *testing.T) {
-	effort.Slow(t)
+	testenv.Slow(t)
 	const records, padding = 300, 10 << 10
 	for name, err := range deviceFaults {
 		t.Run(name, func(t *testing.T) {

@@ -14,8 +14,8 @@ import (
 	"time"
 
 	"github.com/swim-go/swim"
+	"github.com/swim-go/swim/cmd/swim/internal/script"
 	"github.com/swim-go/swim/internal/address"
-	"github.com/swim-go/swim/internal/script"
 	"github.com/swim-go/swim/internal/secret"
 	"github.com/swim-go/swim/seeds"
 	"github.com/swim-go/swim/tags"

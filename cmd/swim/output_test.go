@@ -16,7 +16,7 @@ import (
 
 	"github.com/swim-go/swim"
 	"github.com/swim-go/swim/internal/control"
-	"github.com/swim-go/swim/internal/repeatable"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/ops/status"
 	"github.com/swim-go/swim/swimtest"
 	"github.com/swim-go/swim/tags"
@@ -52,7 +52,7 @@ func TestNoTextForgesALine(t *testing.T) {
 		"members -format {{.Name}}{{.Addr}}{{.Meta}}{{.Reason}}{{.By}}{{.Tags}}",
 	} {
 		for _, separator := range []string{"\n", "\r", "\t", "\f", "\v", "\u0085", "\u2028", "\u2029", "\u202e", "\xff", "\x1b"} {
-			repeatable.Test(t, func(t *testing.T) {
+			testenv.Virtual(t, func(t *testing.T) {
 				serveCommands(t, agentWith("x"+separator+"eva"))
 				out := new(output)
 				run(t.Context(), strings.Fields(line), out, out)
@@ -67,7 +67,7 @@ func TestNoTextForgesALine(t *testing.T) {
 }
 
 func TestNoNameForgesAColumn(t *testing.T) {
-	repeatable.Test(t, func(t *testing.T) {
+	testenv.Virtual(t, func(t *testing.T) {
 		serveCommands(t, agentWith("eva  left"))
 		expect(t, "members", 0, `\n"eva  left" +alive +\S+ +"eva  left" +- +"eva  left"="eva  left"\n`)
 		expect(t, "events", 0, `failed +"eva  left" .*\(by "eva  left"\)`)
@@ -93,7 +93,7 @@ func TestTagsAreDecoded(t *testing.T) {
 func TestEndOfEventsIsReported(t *testing.T) {
 	const event = `{"kind":"joined","member":{"name":"ada","state":"alive"},"missed":3}` + "\n"
 	for _, broken := range []bool{false, true} {
-		repeatable.Test(t, func(t *testing.T) {
+		testenv.Virtual(t, func(t *testing.T) {
 			serveCommands(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 				if r.URL.Path == "/v1/members" {
 					_, _ = io.WriteString(w, "[]")

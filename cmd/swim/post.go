@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"github.com/swim-go/swim"
+	"github.com/swim-go/swim/cmd/swim/internal/script"
 	"github.com/swim-go/swim/internal/control"
-	"github.com/swim-go/swim/internal/script"
 	"github.com/swim-go/swim/query"
 )
 

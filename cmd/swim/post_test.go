@@ -19,7 +19,7 @@ import (
 
 	"github.com/swim-go/swim"
 	"github.com/swim-go/swim/internal/control"
-	"github.com/swim-go/swim/internal/repeatable"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/ops/status"
 	"github.com/swim-go/swim/query"
 	"github.com/swim-go/swim/swimtest"
@@ -36,7 +36,7 @@ type pair struct {
 }
 
 func inPair(t *testing.T, test func(*testing.T, *pair)) {
-	repeatable.Test(t, func(t *testing.T) {
+	testenv.Virtual(t, func(t *testing.T) {
 		p := &pair{t: t, cluster: swimtest.NewCluster(t, 0, nil), post: newPost(slog.New(slog.DiscardHandler), "", ""), heard: make(chan string, 16)}
 		p.queries = query.New(swim.DelegateFuncs{Broadcast: func(_ swim.Member, _ string, payload []byte) { p.heard <- string(payload) }})
 		p.lib = p.cluster.Start(func(_ int, cfg *swim.Config) { cfg.Name, cfg.Delegate = "lib", p.queries.Delegate() })
@@ -359,7 +359,7 @@ func TestPageHasEachRoute(t *testing.T) {
 
 // A reply that was accepted is the answer, also if its program ends at once.
 func TestDeskKeepsAnAcceptedReply(t *testing.T) {
-	repeatable.Test(t, func(t *testing.T) {
+	testenv.Virtual(t, func(t *testing.T) {
 		d, largest := newDesk(), make([]byte, maxAnswerBytes)
 		a, _ := d.register([]string{"q"})
 		go func() {

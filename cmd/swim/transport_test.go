@@ -14,7 +14,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/swim-go/swim/internal/effort"
+	"github.com/swim-go/swim/internal/test/testenv"
 )
 
 // issue writes NAME.crt and NAME.key. The authority has the files of that name,
@@ -71,7 +71,7 @@ func TestUnusableCertificates(t *testing.T) {
 
 // Agents join over their transport, and only over that.
 func TestTransports(t *testing.T) {
-	effort.Slow(t)
+	testenv.Slow(t)
 	t.Chdir(t.TempDir())
 	issue(t, "ca", "ca", nil)
 	issue(t, "other", "other", nil)

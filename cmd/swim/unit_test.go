@@ -12,7 +12,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/swim-go/swim/internal/effort"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/security"
 )
 
@@ -204,7 +204,7 @@ func TestSecretHasAModeForTheAgent(t *testing.T) {
 
 // systemd has nothing to complain about.
 func TestUnit(t *testing.T) {
-	effort.Long(t)
+	testenv.Long(t)
 	analyze, err := exec.LookPath("systemd-analyze")
 	if err != nil {
 		t.Skip("no systemd-analyze")

@@ -9,7 +9,7 @@ import (
 
 	"github.com/swim-go/swim"
 	"github.com/swim-go/swim/codec/gomsgpack"
-	"github.com/swim-go/swim/internal/repeatable"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/swimtest"
 )
 
@@ -52,7 +52,7 @@ func (c *mixed) checkNoDrops(t *testing.T) {
 }
 
 func TestMixedClusterCarriesPayloads(t *testing.T) {
-	repeatable.Test(t, func(t *testing.T) {
+	testenv.Virtual(t, func(t *testing.T) {
 		c := newMixed(t, 4, swim.Limits{})
 		for _, size := range []int{1, 1000, 1 << 19} {
 			payload := strings.Repeat("\xc1\x00", size)
@@ -76,7 +76,7 @@ func TestMixedClusterCarriesPayloads(t *testing.T) {
 
 // With small packets the codec determines the maximum.
 func TestMixedClusterSpreadsTheLargestMetadata(t *testing.T) {
-	repeatable.Test(t, func(t *testing.T) {
+	testenv.Virtual(t, func(t *testing.T) {
 		c := newMixed(t, 4, swim.Limits{PacketBytes: 700})
 		var limits [2]int
 		for i := range limits {
@@ -98,7 +98,7 @@ func TestMixedClusterSpreadsTheLargestMetadata(t *testing.T) {
 }
 
 func TestMixedClusterDetectsFailures(t *testing.T) {
-	repeatable.Test(t, func(t *testing.T) {
+	testenv.Virtual(t, func(t *testing.T) {
 		c := newMixed(t, 8, swim.Limits{})
 		for i, end := range []func(int){c.Kill, c.Kill, c.Vanish, c.Vanish} {
 			end(i)

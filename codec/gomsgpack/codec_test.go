@@ -8,7 +8,7 @@ import (
 
 	"github.com/swim-go/swim"
 	"github.com/swim-go/swim/codec/gomsgpack"
-	"github.com/swim-go/swim/internal/effort"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/swimtest"
 	"github.com/swim-go/swim/wire"
 )
@@ -16,7 +16,7 @@ import (
 // The tests of package codec compare this codec with Msgpack.
 
 func TestContract(t *testing.T) {
-	effort.Long(t)
+	testenv.Long(t)
 	swimtest.TestCodec(t, func() swim.Codec { return gomsgpack.Codec{} })
 }
 

@@ -14,7 +14,7 @@ import (
 	"testing"
 
 	"github.com/swim-go/swim"
-	"github.com/swim-go/swim/internal/effort"
+	"github.com/swim-go/swim/internal/test/testenv"
 )
 
 // TestMain lets this test program be the example and its nodes.
@@ -28,7 +28,7 @@ func TestMain(m *testing.M) {
 
 func startTwo(t *testing.T) *cluster {
 	t.Helper()
-	effort.Long(t)
+	testenv.Long(t)
 	c := newCluster()
 	t.Cleanup(c.end)
 	for _, name := range []string{"a", "b"} {
@@ -79,7 +79,7 @@ func TestNodesEndWithTheirParent(t *testing.T) {
 }
 
 func TestInterruptEndsAllProcesses(t *testing.T) {
-	effort.Long(t)
+	testenv.Long(t)
 	if runtime.GOOS == "windows" {
 		t.Skip("Windows cannot interrupt processes")
 	}

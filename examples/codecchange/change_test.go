@@ -10,15 +10,14 @@ import (
 
 	"github.com/swim-go/swim"
 	"github.com/swim-go/swim/codec"
-	"github.com/swim-go/swim/internal/effort"
-	"github.com/swim-go/swim/internal/repeatable"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/swimtest"
 	"github.com/swim-go/swim/wire"
 )
 
 func TestContract(t *testing.T) {
-	effort.Long(t)
-	for i, c := range effort.Sample(stages(codec.Msgpack{}, textCodec{})) {
+	testenv.Long(t)
+	for i, c := range testenv.Sample(stages(codec.Msgpack{}, textCodec{})) {
 		t.Run(fmt.Sprint("stage ", i+1), func(t *testing.T) {
 			swimtest.TestCodec(t, func() swim.Codec { return c })
 		})
@@ -115,8 +114,8 @@ func (r *rollout) restart(old *swim.Node, c swim.Codec) {
 }
 
 func TestRollingChangeAndBack(t *testing.T) {
-	effort.Long(t)
-	repeatable.Test(t, func(t *testing.T) {
+	testenv.Long(t)
+	testenv.Virtual(t, func(t *testing.T) {
 		r := &rollout{t: t}
 		r.Cluster = swimtest.NewCluster(t, 5, r.configure)
 		for _, c := range slices.Concat(stages(codec.Msgpack{}, textCodec{}), stages(textCodec{}, codec.Msgpack{})) {

@@ -16,7 +16,7 @@ import (
 	"github.com/swim-go/swim/codec"
 	"github.com/swim-go/swim/codec/gomsgpack"
 	"github.com/swim-go/swim/disseminator"
-	"github.com/swim-go/swim/internal/effort"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/security"
 	"github.com/swim-go/swim/selector"
 	"github.com/swim-go/swim/swimtest"
@@ -57,10 +57,10 @@ func withTags(compression swim.Compression) func(int, *swim.Config) {
 }
 
 func TestShippedLayers(t *testing.T) {
-	if testing.Verbose() || effort.All() {
+	if testing.Verbose() || testenv.All() {
 		swimtest.Compare(t, 32, shipped)
 	}
-	for name, variant := range effort.SampleByName("selector.Zoned", shipped) {
+	for name, variant := range testenv.SampleByName("selector.Zoned", shipped) {
 		synctest.Test(t, func(t *testing.T) {
 			if r := swimtest.NewCluster(t, 8, variant).Measure(); max(r.Spread, r.Kill, r.Vanish) > 30*time.Second {
 				t.Errorf("%s: news is too slow: %+v", name, r)

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/swim-go/swim"
-	"github.com/swim-go/swim/internal/effort"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/swimtest"
 )
 
@@ -27,7 +27,7 @@ func TestAnotherKeyDoesNotOpen(t *testing.T) {
 }
 
 func TestContractInARotation(t *testing.T) {
-	effort.Slow(t)
+	testenv.Slow(t)
 	old, key := newKey(), newKey()
 	made := 0
 	swimtest.TestSealer(t, func(t *testing.T) swim.Sealer {
@@ -40,7 +40,7 @@ func TestContractInARotation(t *testing.T) {
 
 // The mode is fixed when a process starts, so the suite runs in a new process.
 func TestContractInFIPSMode(t *testing.T) {
-	effort.Slow(t)
+	testenv.Slow(t)
 	if strings.Contains(os.Getenv("GODEBUG"), "fips140=only") {
 		t.Skip("this is the new process")
 	}

@@ -7,14 +7,14 @@ import (
 	"testing"
 
 	"github.com/swim-go/swim"
-	"github.com/swim-go/swim/internal/effort"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/swimtest"
 )
 
 // go test -v -run Compare ./examples/customtransport prints the table. Without
 // streams, a kill is found by probes alone.
 func TestCompare(t *testing.T) {
-	effort.Slow(t)
+	testenv.Slow(t)
 	if runtime.GOOS == "windows" {
 		t.Skip("needs Unix datagram sockets")
 	}

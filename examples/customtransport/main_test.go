@@ -8,12 +8,12 @@ import (
 	"testing"
 
 	"github.com/swim-go/swim"
-	"github.com/swim-go/swim/internal/effort"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/swimtest"
 )
 
 func TestContract(t *testing.T) {
-	effort.Slow(t)
+	testenv.Slow(t)
 	if runtime.GOOS == "windows" {
 		t.Skip("Windows has no Unix datagram sockets")
 	}

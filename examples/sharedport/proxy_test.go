@@ -16,7 +16,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim"
-	"github.com/swim-go/swim/internal/effort"
+	"github.com/swim-go/swim/internal/test/testenv"
 )
 
 // proxy is a reverse proxy that can be restarted.
@@ -126,7 +126,7 @@ func await(t *testing.T, what string, members []member, ok func(member) bool) {
 }
 
 func TestBehindProxiesThatRestart(t *testing.T) {
-	effort.Slow(t)
+	testenv.Slow(t)
 	failed := make(chan string, 1000)
 	members := []member{startMember(t, "ann", failed), startMember(t, "bob", failed), startMember(t, "cat", failed)}
 	for _, m := range members[1:] {

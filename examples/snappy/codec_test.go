@@ -11,7 +11,7 @@ import (
 
 	"github.com/swim-go/swim"
 	"github.com/swim-go/swim/codec"
-	"github.com/swim-go/swim/internal/effort"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/swimtest"
 	"github.com/swim-go/swim/wire"
 )
@@ -19,7 +19,7 @@ import (
 var wrapper = snappyCodec{codec.Msgpack{}}
 
 func TestContract(t *testing.T) {
-	effort.Long(t)
+	testenv.Long(t)
 	swimtest.TestCodec(t, func() swim.Codec { return wrapper })
 }
 

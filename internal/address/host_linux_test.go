@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/swim-go/swim/internal/effort"
+	"github.com/swim-go/swim/internal/test/testenv"
 )
 
 // A host has eth0 and a bridge for containers.
@@ -25,7 +25,7 @@ func TestKernelChoosesTheAddress(t *testing.T) {
 		}
 		return
 	}
-	effort.Long(t)
+	testenv.Long(t)
 	const (
 		// With a third address, the name of the bridge cannot decide.
 		more = four + "ip addr add 10.0.0.1/24 dev peth0; "
@@ -62,7 +62,7 @@ func TestOwnWithoutADefaultRoute(t *testing.T) {
 		}
 		return
 	}
-	effort.Long(t)
+	testenv.Long(t)
 	for _, c := range []struct{ name, change, want string }{
 		{"another lease", "ip addr del 192.168.1.50/24 dev eth0; ip addr add 192.168.1.51/24 dev eth0", "192.168.1.51:1"},
 		{"an uplink comes", "ip addr add 10.0.0.2/24 dev peth0; ip route add default via 10.0.0.1", "192.168.1.50:1"},

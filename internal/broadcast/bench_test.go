@@ -10,8 +10,8 @@ import (
 	"github.com/swim-go/swim/disseminator"
 	"github.com/swim-go/swim/internal/broadcast"
 	"github.com/swim-go/swim/internal/core"
-	"github.com/swim-go/swim/internal/effort"
 	"github.com/swim-go/swim/internal/protocol"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/selector"
 	"github.com/swim-go/swim/wire"
 )
@@ -140,7 +140,7 @@ func BenchmarkRelay(b *testing.B) {
 
 // One node relays many times what memberlist does.
 func TestRelayCapacity(t *testing.T) {
-	effort.Long(t)
+	testenv.Long(t)
 	for _, size := range []int{64, 1000} {
 		limit := relayLimit(t, size)
 		t.Logf("%d members: %.0f broadcasts of 200 bytes a second; memberlist %.0f", size, limit, relayedByMemberlist)

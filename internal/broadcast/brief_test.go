@@ -5,16 +5,16 @@ import (
 	"testing"
 	"time"
 
-	"github.com/swim-go/swim/internal/effort"
+	"github.com/swim-go/swim/internal/test/testenv"
 )
 
 // A process joins, broadcasts and leaves within a moment. Most members have not heard
 // of it when it sends its broadcast.
 func TestWordsOfABriefMember(t *testing.T) {
-	effort.Exhaustive(t)
+	testenv.Exhaustive(t)
 	for _, size := range []int{2, 6, 20, 60} {
 		for _, bytes := range []int{10, 30_000} {
-			for seed := range uint64(effort.Rounds(8, 20)) {
+			for seed := range uint64(testenv.Rounds(8, 20)) {
 				l := newLedger(t, seed)
 				l.Net.Streams = true
 				l.Net.Delay = func(rng *rand.Rand) time.Duration { return time.Duration(rng.Int64N(int64(100 * time.Millisecond))) }

@@ -7,13 +7,13 @@ import (
 	"time"
 
 	"github.com/swim-go/swim/internal/broadcast"
-	"github.com/swim-go/swim/internal/effort"
+	"github.com/swim-go/swim/internal/test/testenv"
 )
 
 // Members fetch large broadcasts one after another. Those that have to wait for
 // their turn are not lost, and a sender that is faster waits.
 func TestBurstOfLargeOnesIsFetched(t *testing.T) {
-	effort.Exhaustive(t)
+	testenv.Exhaustive(t)
 	for _, c := range []struct {
 		members, senders, count, bytes int
 		delay                          time.Duration

@@ -6,14 +6,14 @@ import (
 	"time"
 
 	"github.com/swim-go/swim/internal/broadcast"
-	"github.com/swim-go/swim/internal/effort"
+	"github.com/swim-go/swim/internal/test/testenv"
 )
 
 // TestBurst lets a member broadcast as fast as its queue allows. Its pushes go to
 // different members in turn, so each member gets some early and the others late,
 // from relays.
 func TestBurst(t *testing.T) {
-	effort.Exhaustive(t)
+	testenv.Exhaustive(t)
 	const count = 10_000
 	for _, size := range []int{2, 3, 10} {
 		for _, loss := range []float64{0, 0.1} {
@@ -45,9 +45,9 @@ func TestBurst(t *testing.T) {
 
 // A cluster of any size carries 1,000 broadcasts of 200 bytes a second.
 func TestThousandASecond(t *testing.T) {
-	effort.Long(t)
+	testenv.Long(t)
 	const count = 10_000
-	for _, size := range effort.Sample([]int{2, 3, 5}) {
+	for _, size := range testenv.Sample([]int{2, 3, 5}) {
 		l := newLedger(t, 1)
 		l.cluster(size)
 		n, begin := l.Node("n0"), l.Now()

@@ -8,9 +8,9 @@ import (
 	"time"
 
 	"github.com/swim-go/swim/internal/broadcast"
-	"github.com/swim-go/swim/internal/effort"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/internal/sim"
+	"github.com/swim-go/swim/internal/test/testenv"
 )
 
 // contract has a test for each row of the table in doc.go.
@@ -28,7 +28,7 @@ var contract = []struct {
 }
 
 func TestContract(t *testing.T) {
-	effort.Long(t)
+	testenv.Long(t)
 	text, err := os.ReadFile("doc.go")
 	if err != nil {
 		t.Fatal(err)
@@ -73,7 +73,7 @@ func testOnceInOrder(t *testing.T) {
 }
 
 func testJoining(t *testing.T) {
-	joins, slow := effort.Rounds(40, 400), 0
+	joins, slow := testenv.Rounds(40, 400), 0
 	for seed := range joins {
 		l := newLedger(t, uint64(seed))
 		l.cluster(5)

@@ -5,15 +5,15 @@ import (
 	"testing"
 	"time"
 
-	"github.com/swim-go/swim/internal/effort"
 	"github.com/swim-go/swim/internal/sim"
+	"github.com/swim-go/swim/internal/test/testenv"
 )
 
 // TestBroadcastsPassPacketFirewalls has a firewall between two groups of members
 // that drops packets and lets streams pass. Each node still receives packets from
 // its own group.
 func TestBroadcastsPassPacketFirewalls(t *testing.T) {
-	effort.Exhaustive(t)
+	testenv.Exhaustive(t)
 	for _, size := range [][2]int{{1, 2}, {2, 2}, {3, 30}, {16, 16}} {
 		for _, row := range []struct {
 			age, worst time.Duration // of the firewall, and until a broadcast has reached all

@@ -4,13 +4,13 @@ import (
 	"testing"
 	"time"
 
-	"github.com/swim-go/swim/internal/effort"
+	"github.com/swim-go/swim/internal/test/testenv"
 )
 
 // A member may have no route to an origin that has broadcast before. Then another
 // member says where it begins.
 func TestBroadcastsWithoutRouteToTheOrigin(t *testing.T) {
-	effort.Long(t)
+	testenv.Long(t)
 	for seed := range uint64(40) {
 		l := newLedger(t, seed)
 		l.cluster(6)

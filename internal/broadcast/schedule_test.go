@@ -5,15 +5,15 @@ import (
 	"testing"
 	"time"
 
-	"github.com/swim-go/swim/internal/effort"
 	"github.com/swim-go/swim/internal/sim"
+	"github.com/swim-go/swim/internal/test/testenv"
 )
 
 // TestSchedules lets processes broadcast while others join, leave, crash,
 // restart and pause, and while the network loses, repeats, reorders and splits.
 func TestSchedules(t *testing.T) {
-	effort.Long(t)
-	for _, seed := range effort.Seeds(40, 300) {
+	testenv.Long(t)
+	for _, seed := range testenv.Seeds(40, 300) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			l := newLedger(t, seed)
 			rng := l.Rand()

@@ -7,15 +7,15 @@ import (
 	"time"
 
 	"github.com/swim-go/swim/internal/broadcast"
-	"github.com/swim-go/swim/internal/effort"
 	"github.com/swim-go/swim/internal/sim"
+	"github.com/swim-go/swim/internal/test/testenv"
 )
 
 // A member that the pushes miss waits for a comparison, which takes a hundred
 // times as long. So they have to miss far fewer than 1 in 100.
 func TestDeliveriesHaveNoLongTail(t *testing.T) {
-	effort.Long(t)
-	for _, size := range effort.Sample([]int{32, 128}) {
+	testenv.Long(t)
+	for _, size := range testenv.Sample([]int{32, 128}) {
 		for _, loss := range []float64{0, 0.05} {
 			s := sim.New(uint64(size))
 			s.Broadcasts = broadcast.DefaultLimits()

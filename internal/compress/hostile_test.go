@@ -10,8 +10,8 @@ import (
 	"github.com/klauspost/compress/zstd"
 
 	"github.com/swim-go/swim/internal/compress"
-	"github.com/swim-go/swim/internal/effort"
 	"github.com/swim-go/swim/internal/protocol"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/wire"
 )
 
@@ -83,7 +83,7 @@ func TestBombsAreValidWithoutTheirFault(t *testing.T) {
 // TestBombsWithoutDecoder decompresses the bombs when there is no decoder yet:
 // its allocation does not depend on the frame.
 func TestBombsWithoutDecoder(t *testing.T) {
-	effort.Exhaustive(t)
+	testenv.Exhaustive(t)
 	const decoderBytes = 64 << 10
 	for _, b := range bombs(t) {
 		message := []byte(b.data)
@@ -102,7 +102,7 @@ func TestBombsWithoutDecoder(t *testing.T) {
 // TestShortestUpdates decodes, almost at MaxRatio, the updates that take the
 // most memory for their length.
 func TestShortestUpdates(t *testing.T) {
-	effort.Long(t)
+	testenv.Long(t)
 	m := wire.Message{Kind: protocol.Sync, Sender: alice, Updates: make([]wire.Update, 110_000)}
 	noise := make([]byte, len(encode(&m))/(compress.MaxRatio-8)) // most of the compressed message
 	for i, x := 0, uint32(1); i < len(noise); i++ {
@@ -151,7 +151,7 @@ func TestTruncated(t *testing.T) {
 // TestFlippedBits damages each bit. Messages that are still accepted observe
 // the limits.
 func TestFlippedBits(t *testing.T) {
-	effort.Long(t)
+	testenv.Long(t)
 	for name, message := range valid(t) {
 		accepted := 0
 		n := allocated(func() {
@@ -178,7 +178,7 @@ func TestFlippedBits(t *testing.T) {
 
 // TestSuffixes appends all values of one and of two bytes.
 func TestSuffixes(t *testing.T) {
-	effort.Long(t)
+	testenv.Long(t)
 	for name, message := range valid(t) {
 		var buf []byte
 		for suffix := range 1 << 16 {

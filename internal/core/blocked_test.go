@@ -4,9 +4,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/swim-go/swim/internal/effort"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/internal/sim"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/wire"
 )
 
@@ -14,7 +14,7 @@ import (
 // none of them, and does not take the silence for an outage, in which it would check 32
 // members in each period. A quarter of the cluster stalls for 2 s, again and again.
 func TestBlockedNodesAccuseNoOther(t *testing.T) {
-	effort.Long(t)
+	testenv.Long(t)
 	const size, rounds = 64, 10
 	s := sim.New(1)
 	s.Net.Streams = true

@@ -9,9 +9,9 @@ import (
 
 	"github.com/swim-go/swim/codec"
 	"github.com/swim-go/swim/internal/core"
-	"github.com/swim-go/swim/internal/effort"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/internal/sim"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/wire"
 )
 
@@ -151,7 +151,7 @@ func (p *pair) agree(size int) {
 
 // One comparison finds all differences, and its cost depends on their number.
 func TestComparisonCostsWhatDiffers(t *testing.T) {
-	effort.Long(t)
+	testenv.Long(t)
 	const rows = 998
 	for _, streams := range []bool{true, false} {
 		var base int
@@ -193,7 +193,7 @@ func updatesOf(table map[string]wire.Member) (updates []wire.Update) {
 
 // Loss, duplicates and small packets cost time but no rows.
 func TestComparisonsOnABadNetwork(t *testing.T) {
-	effort.Long(t)
+	testenv.Long(t)
 	for seed := range 8 {
 		p := newPair(t, seed%2 == 0)
 		p.s.Net.Loss, p.s.Net.Duplicate = 0.3, 0.3

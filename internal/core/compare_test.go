@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/swim-go/swim/internal/core"
-	"github.com/swim-go/swim/internal/effort"
 	"github.com/swim-go/swim/internal/protocol"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/wire"
 )
 
@@ -236,7 +236,7 @@ func TestComparisonsAmplifyLittle(t *testing.T) {
 
 // Invalid payloads of a comparison are only counted.
 func TestComparisonsOfAnybody(t *testing.T) {
-	effort.Long(t)
+	testenv.Long(t)
 	for seed := range uint64(20) {
 		rng := rand.New(rand.NewPCG(seed, 0))
 		b := newBench(t, func(c *core.Config) {

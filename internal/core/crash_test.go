@@ -5,9 +5,9 @@ import (
 	"time"
 
 	"github.com/swim-go/swim/internal/core"
-	"github.com/swim-go/swim/internal/effort"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/internal/sim"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/wire"
 )
 
@@ -71,7 +71,7 @@ func TestEndOfAllOthersIsPrivate(t *testing.T) {
 // All members know of a crash within a fraction of a second. One that gossip
 // misses would need ten.
 func TestNewsOfACrashReachesAll(t *testing.T) {
-	effort.Slow(t)
+	testenv.Slow(t)
 	const size, crashes = 128, 60
 	s := sim.New(1)
 	clusterOf(t, s, size+crashes)

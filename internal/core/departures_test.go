@@ -6,9 +6,9 @@ import (
 	"time"
 
 	"github.com/swim-go/swim/internal/core"
-	"github.com/swim-go/swim/internal/effort"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/internal/sim"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/wire"
 )
 
@@ -59,7 +59,7 @@ func TestAllLeave(t *testing.T) {
 // Many members leave at once, each until its departure is confirmed, as when a
 // deployment is scaled down. The remaining members regard none as failed.
 func TestScaleDown(t *testing.T) {
-	effort.Long(t)
+	testenv.Long(t)
 	for _, size := range []int{8, 16} {
 		for _, stay := range []int{2, size / 2} {
 			for seed := range uint64(20) {

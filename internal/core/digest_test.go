@@ -7,8 +7,8 @@ import (
 
 	"github.com/swim-go/swim/codec"
 	"github.com/swim-go/swim/disseminator"
-	"github.com/swim-go/swim/internal/effort"
 	"github.com/swim-go/swim/internal/protocol"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/selector"
 	"github.com/swim-go/swim/wire"
 )
@@ -33,7 +33,7 @@ func randomClaim(rng *rand.Rand) wire.Update {
 // The digest that is updated with each change has to equal the sum over the
 // rows. Otherwise nodes with equal lists would compare them without end.
 func TestDigestIsTheSumOverTheTable(t *testing.T) {
-	effort.Long(t)
+	testenv.Long(t)
 	for seed := range uint64(50) {
 		rng := rand.New(rand.NewPCG(seed, 0))
 		m := testMachine("self", seed)

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"github.com/swim-go/swim/internal/core"
-	"github.com/swim-go/swim/internal/effort"
 	"github.com/swim-go/swim/internal/protocol"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/wire"
 )
 
@@ -23,7 +23,7 @@ func longRunning(t *testing.T) *bench {
 // An unknown member whose process began more than ForgetAfter ago has to respond
 // before users are told.
 func TestForgottenMemberHasToRespond(t *testing.T) {
-	effort.Long(t)
+	testenv.Long(t)
 	b := longRunning(t)
 
 	b.gossip("x", claim("ghost", 3, wire.Alive, ""))
@@ -56,7 +56,7 @@ func TestForgottenMemberHasToRespond(t *testing.T) {
 // A returning node suspects a member that all others have forgotten. It gets its
 // second accuser, or the member would stay a suspect.
 func TestForgottenSuspectIsConfirmed(t *testing.T) {
-	effort.Long(t)
+	testenv.Long(t)
 	b := longRunning(t)
 	b.gossip("x", claim("ghost", 3, wire.Suspect, "x"))
 	for _, p := range of(protocol.Gossip, b.packets) {
@@ -72,7 +72,7 @@ func TestForgottenSuspectIsConfirmed(t *testing.T) {
 // A list of many such members, which may be forged, causes a limited number of
 // packets.
 func TestForgottenMembersAreLimited(t *testing.T) {
-	effort.Long(t)
+	testenv.Long(t)
 	b := longRunning(t)
 	ghosts := make([]wire.Update, 5000)
 	for i := range ghosts {
@@ -87,7 +87,7 @@ func TestForgottenMembersAreLimited(t *testing.T) {
 // Without a Sealer, such members may be invented at the address of a third
 // party, in any notation. Its host gets few packets.
 func TestForgottenMembersDoNotFloodAHost(t *testing.T) {
-	effort.Long(t)
+	testenv.Long(t)
 	for _, notations := range [][]string{
 		{"10.0.0.1:%d", "[::ffff:10.0.0.1]:%d", "[::ffff:a00:1]:%d"},
 		{"[2001:db8::%d]:7946", "[2001:0DB8:0:0:%d::]:7946"},

@@ -8,9 +8,9 @@ import (
 	"time"
 
 	"github.com/swim-go/swim/internal/core"
-	"github.com/swim-go/swim/internal/effort"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/internal/sim"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/wire"
 )
 
@@ -40,7 +40,7 @@ func keepChanging(s *sim.Sim, nodes []*sim.Node, apart time.Duration) {
 
 // Two changes a second are news. The limit is a tenth of memberlist's time.
 func TestNewsIsQuick(t *testing.T) {
-	effort.Long(t)
+	testenv.Long(t)
 	const changes, limit = 30, 60 * time.Millisecond
 	kinds := map[string]func(s *sim.Sim, n *sim.Node, i int) (subject string){
 		"metadata": func(s *sim.Sim, n *sim.Node, i int) string {

@@ -6,9 +6,9 @@ import (
 	"time"
 
 	"github.com/swim-go/swim/internal/core"
-	"github.com/swim-go/swim/internal/effort"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/internal/sim"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/wire"
 )
 
@@ -37,7 +37,7 @@ func TestHearsayAfterTable(t *testing.T) {
 
 // A rolling deployment with verified senders: one member leaves, another joins.
 func TestJoinerDuringHearsay(t *testing.T) {
-	effort.Long(t)
+	testenv.Long(t)
 	for i, wait := range []int{100, 300, 500, 800, 1000, 1200, 1500, 1800, 2100, 2500} {
 		s := sim.New(uint64(i + 1))
 		s.Configure = func(_ *sim.Node, c *core.Config) { c.Identified = true }

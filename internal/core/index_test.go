@@ -6,14 +6,14 @@ import (
 	"testing"
 	"unsafe"
 
-	"github.com/swim-go/swim/internal/effort"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/wire"
 )
 
 // Compares the index with a map after random additions and removals, of few
 // names so that chains form and break.
 func TestIndexFindsWhatAMapFinds(t *testing.T) {
-	effort.Long(t)
+	testenv.Long(t)
 	var names []string
 	for i := range 60 {
 		names = append(names, fmt.Sprint("n", i))

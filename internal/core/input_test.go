@@ -5,9 +5,9 @@ import (
 	"time"
 
 	"github.com/swim-go/swim/internal/core"
-	"github.com/swim-go/swim/internal/effort"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/internal/sim"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/wire"
 )
 
@@ -39,7 +39,7 @@ func TestVerdictNeedsInput(t *testing.T) {
 // An isolated node declares the members failed to its own users only. When
 // packets arrive again, it accepts the refutations.
 func TestCutOffNodeBuriesNobody(t *testing.T) {
-	effort.Long(t)
+	testenv.Long(t)
 	s := sim.New(4)
 	buried := 0
 	s.OnEvent = func(n *sim.Node, e *core.Event) {

@@ -6,16 +6,16 @@ import (
 	"time"
 
 	"github.com/swim-go/swim/internal/core"
-	"github.com/swim-go/swim/internal/effort"
 	"github.com/swim-go/swim/internal/sim"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/wire"
 )
 
 // However many members fail at the same time, the others agree within 20 s, and
 // declare none of themselves failed.
 func TestManyFailAtOnce(t *testing.T) {
-	effort.Long(t)
-	for _, test := range effort.Sample([]struct{ size, live int }{{3, 2}, {10, 2}, {30, 2}, {30, 10}, {100, 5}, {100, 50}}) {
+	testenv.Long(t)
+	for _, test := range testenv.Sample([]struct{ size, live int }{{3, 2}, {10, 2}, {30, 2}, {30, 10}, {100, 5}, {100, 50}}) {
 		for seed := range uint64(1) {
 			s := sim.New(seed)
 			clusterOf(t, s, test.size)

@@ -6,9 +6,9 @@ import (
 	"time"
 
 	"github.com/swim-go/swim/internal/core"
-	"github.com/swim-go/swim/internal/effort"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/internal/sim"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/selector"
 	"github.com/swim-go/swim/wire"
 )
@@ -164,8 +164,8 @@ func TestPaper42Overrides(t *testing.T) {
 // members join and leave all the time. A random selector exceeds the bound, so
 // the test can fail. Between the probes of neighbours, the bound is twice as long.
 func TestPaper43RoundRobinBound(t *testing.T) {
-	effort.Long(t)
-	for _, seed := range effort.Seeds(2, 4) {
+	testenv.Long(t)
+	for _, seed := range testenv.Seeds(2, 4) {
 		if gap, probes := longestGap(seed, nil); gap > 0 || probes < 400 {
 			t.Errorf("seed %d: after %d probes somebody waits for %d too long", seed, probes, gap)
 		}

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"github.com/swim-go/swim/internal/core"
-	"github.com/swim-go/swim/internal/effort"
 	"github.com/swim-go/swim/internal/protocol"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/wire"
 )
 
@@ -184,7 +184,7 @@ func TestPaper41PiggybackOnEverything(t *testing.T) {
 // base of 10 of n+1, rounded up, and λ is RetransmitMult. Below 100 members it
 // is one more. News is sent more often, which SteadyGossip turns off.
 func TestPaper41TransmitLimit(t *testing.T) {
-	effort.Long(t)
+	testenv.Long(t)
 	for _, test := range []struct {
 		n, lambda, want int
 	}{

@@ -6,9 +6,9 @@ import (
 	"time"
 
 	"github.com/swim-go/swim/internal/core"
-	"github.com/swim-go/swim/internal/effort"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/internal/sim"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/wire"
 )
 
@@ -102,7 +102,7 @@ func (c *churn) merged() bool {
 // The sides of a partition merge within a few intervals, however many members
 // have died before or during it.
 func TestHealingDoesNotDependOnTheDead(t *testing.T) {
-	effort.Long(t)
+	testenv.Long(t)
 	const dead = 1000
 	stories := map[string]func(c *churn){
 		"jobs before":          func(c *churn) { c.bury(dead, 5*time.Second, 0, 1); c.cut() },
@@ -155,7 +155,7 @@ func TestHealingDoesNotDependOnTheDead(t *testing.T) {
 			c.buryApart(dead/2, 5*time.Second)
 		},
 	}
-	for name, story := range effort.SampleByName("jobs before", stories) {
+	for name, story := range testenv.SampleByName("jobs before", stories) {
 		for _, size := range [][2]int{{2, 2}, {5, 1}} {
 			t.Run(fmt.Sprint(name, size), func(t *testing.T) {
 				c := &churn{Sim: sim.New(1)}

@@ -5,9 +5,9 @@ import (
 	"time"
 
 	"github.com/swim-go/swim/internal/core"
-	"github.com/swim-go/swim/internal/effort"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/internal/sim"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/wire"
 )
 
@@ -15,7 +15,7 @@ import (
 // reach each other, after any time, and no reachable member is declared failed
 // meanwhile.
 func TestHalvesMergeByThemselves(t *testing.T) {
-	effort.Long(t)
+	testenv.Long(t)
 	for _, apart := range []time.Duration{30 * time.Second, 10 * time.Minute, 50 * time.Minute} {
 		for _, streams := range []bool{true, false} {
 			s := sim.New(uint64(apart))

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/swim-go/swim/internal/core"
-	"github.com/swim-go/swim/internal/effort"
 	"github.com/swim-go/swim/internal/sim"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/wire"
 )
 
@@ -16,9 +16,9 @@ import (
 // after each cut. Members that never lost each other do not fail for each other,
 // and each one that was declared failed is told so.
 func TestRepeatedCuts(t *testing.T) {
-	effort.Long(t)
+	testenv.Long(t)
 	for _, test := range []struct{ size, side int }{{3, 1}, {5, 1}, {4, 2}, {5, 2}, {9, 2}, {9, 4}, {30, 10}} {
-		for _, seed := range effort.Seeds(5, 20) {
+		for _, seed := range testenv.Seeds(5, 20) {
 			t.Run(fmt.Sprint(test.size, test.side, seed), func(t *testing.T) {
 				s := sim.New(seed)
 				clusterOf(t, s, test.size)
@@ -67,9 +67,9 @@ func TestRepeatedCuts(t *testing.T) {
 // members on their own side. That remains possible at a node that has not missed
 // the accuser at all, so a few are allowed.
 func TestVerdictsDoNotCrossACut(t *testing.T) {
-	effort.Long(t)
+	testenv.Long(t)
 	const cuts, allowed = 20, 3
-	for _, test := range effort.Sample([]struct {
+	for _, test := range testenv.Sample([]struct {
 		size, side int
 		loss       float64
 		lasts      time.Duration

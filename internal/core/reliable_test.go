@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"github.com/swim-go/swim/internal/core"
-	"github.com/swim-go/swim/internal/effort"
 	"github.com/swim-go/swim/internal/protocol"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/wire"
 )
 
@@ -158,7 +158,7 @@ func TestLettersAreGivenUp(t *testing.T) {
 }
 
 func TestLettersAreBounded(t *testing.T) {
-	effort.Long(t)
+	testenv.Long(t)
 	b := newBench(t)
 	b.meet("b")
 	queued := true

@@ -8,9 +8,9 @@ import (
 	"time"
 
 	"github.com/swim-go/swim/internal/core"
-	"github.com/swim-go/swim/internal/effort"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/internal/sim"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/wire"
 )
 
@@ -49,9 +49,9 @@ var cuts = map[string]func(s *sim.Sim, a, b string){
 // A side of at most half loses the majority within 10 s, and the other one
 // keeps it.
 func TestMajorityAfterCut(t *testing.T) {
-	effort.Long(t)
+	testenv.Long(t)
 	sizes := [][2]int{{2, 1}, {3, 1}, {4, 2}, {5, 2}, {9, 4}, {33, 2}, {33, 16}, {101, 2}}
-	if effort.All() {
+	if testenv.All() {
 		sizes = append(sizes, [][2]int{{65, 32}, {101, 20}, {101, 50}}...)
 	}
 	if n := *membersFlag; n > 0 {
@@ -60,7 +60,7 @@ func TestMajorityAfterCut(t *testing.T) {
 	for _, test := range sizes {
 		size, side := test[0], test[1]
 		for name, cut := range cuts {
-			for seed := range uint64(effort.Rounds(1, 2)) {
+			for seed := range uint64(testenv.Rounds(1, 2)) {
 				s := settled(seed, size)
 				few, many := s.Nodes()[:side], s.Nodes()[side:]
 				for _, a := range few {
@@ -90,7 +90,7 @@ func TestMajorityAfterCut(t *testing.T) {
 // One vanished host costs the roll calls of its accusers, and not one of each
 // member. A quiet cluster has none.
 func TestRollCallsAreRare(t *testing.T) {
-	effort.Long(t)
+	testenv.Long(t)
 	const size = 32
 	s := settled(1, size)
 	pings := 0

@@ -6,9 +6,9 @@ import (
 	"time"
 
 	"github.com/swim-go/swim/internal/core"
-	"github.com/swim-go/swim/internal/effort"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/internal/sim"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/wire"
 )
 
@@ -50,7 +50,7 @@ func (l *lastMember) wantAlone(t *testing.T, after time.Duration) {
 // The last member declares the others failed after 30 periods without a packet.
 // It reports its isolation before, and stays isolated.
 func TestLastMember(t *testing.T) {
-	effort.Long(t)
+	testenv.Long(t)
 	for _, size := range []int{2, 3, 12, 60} {
 		l := newLastMember(t, size, (*sim.Sim).Vanish)
 		l.Run(l.died + 29*time.Second)
@@ -78,7 +78,7 @@ func TestLastMemberOfClosedPorts(t *testing.T) {
 // A node that was cut off from many members for a minute sees all of them again
 // within seconds. They need not refute what it decided alone.
 func TestReturnFromSolitude(t *testing.T) {
-	effort.Long(t)
+	testenv.Long(t)
 	const size = 60
 	s := sim.New(5)
 	clusterOf(t, s, size)

@@ -5,15 +5,15 @@ import (
 	"time"
 
 	"github.com/swim-go/swim/internal/core"
-	"github.com/swim-go/swim/internal/effort"
 	"github.com/swim-go/swim/internal/sim"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/wire"
 )
 
 // A process that was paused until the others declared it failed is told so
 // within seconds of its return, and no other member is.
 func TestPausedMemberIsTold(t *testing.T) {
-	effort.Long(t)
+	testenv.Long(t)
 	for _, size := range []int{2, 3, 10, 40} {
 		for _, pause := range []time.Duration{35 * time.Second, 5 * time.Minute} {
 			s := sim.New(uint64(size))
@@ -39,7 +39,7 @@ func TestPausedMemberIsTold(t *testing.T) {
 // That holds also for a pause that hardly sufficed: then the member refutes the
 // suspicion before it hears of the verdict.
 func TestBrieflyPausedMemberIsTold(t *testing.T) {
-	effort.Long(t)
+	testenv.Long(t)
 	for _, size := range []int{3, 4, 7, 20} {
 		failures := 0
 		for seed := range uint64(20) {

@@ -11,9 +11,9 @@ import (
 	"github.com/swim-go/swim/codec"
 	"github.com/swim-go/swim/disseminator"
 	"github.com/swim-go/swim/internal/core"
-	"github.com/swim-go/swim/internal/effort"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/internal/sim"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/selector"
 	"github.com/swim-go/swim/wire"
 )
@@ -27,8 +27,8 @@ var (
 // or not at all, ticks, and commands. Processes end and start again. Then the
 // network is perfect, and all that can find each other have to agree.
 func TestWalks(t *testing.T) {
-	effort.Long(t)
-	first, count := effort.FirstSeed(), *walksFlag
+	testenv.Long(t)
+	first, count := testenv.FirstSeed(), *walksFlag
 	if *walkFlag >= 0 {
 		first, count = uint64(*walkFlag), 1
 	}

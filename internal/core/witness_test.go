@@ -5,9 +5,9 @@ import (
 	"time"
 
 	"github.com/swim-go/swim/internal/core"
-	"github.com/swim-go/swim/internal/effort"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/internal/sim"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/wire"
 )
 
@@ -75,7 +75,7 @@ func TestOneAccuserIsNotEnough(t *testing.T) {
 // members all the time. None is declared failed (the case in which Rapid tests
 // memberlist).
 func TestLossyMemberCondemnsNobody(t *testing.T) {
-	effort.Slow(t)
+	testenv.Slow(t)
 	s := sim.New(3)
 	s.Net.Streams = false
 	s.Net.LossIn, s.Net.LossOut = map[string]float64{}, map[string]float64{}

@@ -6,9 +6,8 @@ import (
 	"testing"
 
 	"github.com/swim-go/swim/internal/core"
-	"github.com/swim-go/swim/internal/effort"
 	"github.com/swim-go/swim/internal/protocol"
-	"github.com/swim-go/swim/internal/repeatable"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/wire"
 )
 
@@ -100,8 +99,8 @@ func (w *walk) step() core.Event {
 // the truth, and none may cost more than the members that there are. The same
 // holds for a program that reads the list now and then, and follows the events.
 func TestSubscribersHearSoundStories(t *testing.T) {
-	effort.Long(t)
-	rng := rand.New(rand.NewPCG(repeatable.Seed(t), 1))
+	testenv.Long(t)
+	rng := rand.New(rand.NewPCG(testenv.Seed(t), 1))
 	d := testDirectory(wire.Member{Name: "self", State: wire.Alive})
 	w := walk{rng: rng, table: map[string]wire.Member{}, names: 20}
 
@@ -138,7 +137,7 @@ func TestSubscribersHearSoundStories(t *testing.T) {
 			r.last[e.Member.Name] = e.Member
 		}
 	}
-	for range effort.Rounds(8_000, 20_000) {
+	for range testenv.Rounds(8_000, 20_000) {
 		if rng.IntN(200) == 0 {
 			readers = append(readers, &reader{d.Subscribe(), newOrder(), map[string]wire.Member{}, map[string]wire.Member{}})
 		}
@@ -184,7 +183,7 @@ func TestSubscribersHearSoundStories(t *testing.T) {
 // Members with ever new names come, fail and are forgotten while the subscriber
 // does not read. If the program reads the list meanwhile, some wait.
 func TestUnreadSubscriptionStaysSmall(t *testing.T) {
-	effort.Long(t)
+	testenv.Long(t)
 	t.Run("list unread", func(t *testing.T) { checkUnread(t, 2, func(*Directory) {}) })
 	t.Run("list read", func(t *testing.T) { checkUnread(t, 2*(maxForgotten+3), func(d *Directory) { d.List() }) })
 }

@@ -9,8 +9,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim"
-	"github.com/swim-go/swim/internal/effort"
-	"github.com/swim-go/swim/internal/repeatable"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/swimtest"
 	"github.com/swim-go/swim/transport"
 )
@@ -18,11 +17,11 @@ import (
 // Members of one cluster die, and processes of another get their addresses, some
 // while the first cluster still regards the members as alive.
 func TestAddressTakenOver(t *testing.T) {
-	effort.Long(t)
+	testenv.Long(t)
 	for _, size := range []int{2, 5, 12} {
 		for _, after := range []time.Duration{0, 700 * time.Millisecond, 3 * time.Second, 20 * time.Second} {
 			t.Run(fmt.Sprint(size, " members after ", after), func(t *testing.T) {
-				repeatable.Test(t, func(t *testing.T) {
+				testenv.Virtual(t, func(t *testing.T) {
 					net := transport.NewMemoryNetwork(uint64(size))
 					named := func(cluster string) func(int, *swim.Config) {
 						return func(i int, cfg *swim.Config) {
@@ -64,10 +63,10 @@ func TestAddressTakenOver(t *testing.T) {
 // A member announces a wrong address where only streams pass. It is told, fails once,
 // and returns with the right one.
 func TestWrongAddressWithoutPackets(t *testing.T) {
-	effort.Long(t)
+	testenv.Long(t)
 	for _, size := range []int{1, 2, 6} {
 		t.Run(fmt.Sprint(size, " others"), func(t *testing.T) {
-			repeatable.Test(t, func(t *testing.T) {
+			testenv.Virtual(t, func(t *testing.T) {
 				const wrong, warning = "172.17.0.2:7946", "announced address not reached"
 				var own, others logText
 				net := transport.NewMemoryNetwork(1)

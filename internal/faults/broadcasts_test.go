@@ -12,8 +12,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim"
-	"github.com/swim-go/swim/internal/effort"
-	"github.com/swim-go/swim/internal/repeatable"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/swimtest"
 	"github.com/swim-go/swim/transport"
 )
@@ -35,7 +34,7 @@ func (e *ear) NotifyBroadcast(_ swim.Member, _ string, p []byte) {
 // A member that joins later gets the next broadcast of each other one as soon as
 // the rest do.
 func TestLateJoinerHearsAtOnce(t *testing.T) {
-	repeatable.Test(t, func(t *testing.T) {
+	testenv.Virtual(t, func(t *testing.T) {
 		c := swimtest.NewCluster(t, 3, quiet)
 		if err := c.Nodes[0].Broadcast(t.Context(), "x", []byte("one")); err != nil {
 			t.Fatal(err)
@@ -108,9 +107,9 @@ func await(t *testing.T, heard chan string, want int) {
 // A process sends something and ends in good order, with payloads in packets and
 // over streams.
 func TestLastWords(t *testing.T) {
-	effort.Slow(t)
+	testenv.Slow(t)
 	nodes, heard := gather(t, 6, nil)
-	runs := effort.Rounds(4, 12)
+	runs := testenv.Rounds(4, 12)
 	for run := range runs {
 		n, err := swim.Start(swim.Config{Name: fmt.Sprint("leaver", run), Bind: "127.0.0.1:0", Logger: slog.New(slog.DiscardHandler)})
 		if err != nil {
@@ -133,10 +132,10 @@ func TestLastWords(t *testing.T) {
 // Over connections the port that a packet comes from says nothing about its
 // sender. Broadcasts are repaired all the same.
 func TestBroadcastsOverTCP(t *testing.T) {
-	effort.Long(t)
-	repeatable.Test(t, func(t *testing.T) {
+	testenv.Long(t)
+	testenv.Virtual(t, func(t *testing.T) {
 		const size, sent = 12, 120
-		network := transport.NewMemoryNetwork(repeatable.Seed(t))
+		network := transport.NewMemoryNetwork(testenv.Seed(t))
 		network.SetFaults(transport.Faults{MaxDelay: time.Millisecond})
 		nodes, heard := gather(t, size, func(i int) swim.Transport {
 			m, err := network.Listen(fmt.Sprintf("10.0.0.%d:7946", i+1))

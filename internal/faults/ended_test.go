@@ -7,8 +7,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim"
-	"github.com/swim-go/swim/internal/effort"
-	"github.com/swim-go/swim/internal/repeatable"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/swimtest"
 )
 
@@ -16,13 +15,13 @@ import (
 // rolling update. It gets those broadcasts or is told of the gap. A member that
 // joins later is told of none.
 func TestGapsOfEndedProcesses(t *testing.T) {
-	effort.Long(t)
+	testenv.Long(t)
 	for _, how := range []string{"leaves", "is killed", "restarts"} {
-		for _, away := range effort.Sample([]time.Duration{3 * time.Second, 25 * time.Second, 90 * time.Second}) {
+		for _, away := range testenv.Sample([]time.Duration{3 * time.Second, 25 * time.Second, 90 * time.Second}) {
 			for cutOff := 1; cutOff <= 2; cutOff++ {
 				for earlier := range 2 {
 					t.Run(fmt.Sprint(how, " ", away, cutOff, earlier), func(t *testing.T) {
-						repeatable.Test(t, func(t *testing.T) { gapOfEnded(t, how, away, cutOff, earlier) })
+						testenv.Virtual(t, func(t *testing.T) { gapOfEnded(t, how, away, cutOff, earlier) })
 					})
 				}
 			}

@@ -10,8 +10,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim"
-	"github.com/swim-go/swim/internal/effort"
-	"github.com/swim-go/swim/internal/repeatable"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/swimtest"
 	"github.com/swim-go/swim/transport"
 )
@@ -37,8 +36,8 @@ func within(limit time.Duration, ok func() bool) bool {
 // Half of the hosts vanish where only streams pass. Those to them hang, and must not
 // keep the living members from each other, however few streams a node may open.
 func TestHangingStreamsGiveWay(t *testing.T) {
-	effort.Long(t)
-	repeatable.Test(t, func(t *testing.T) {
+	testenv.Long(t)
+	testenv.Virtual(t, func(t *testing.T) {
 		const size, gone = 16, 8
 		net := transport.NewMemoryNetwork(1)
 		var mu sync.Mutex
@@ -76,9 +75,9 @@ func TestHangingStreamsGiveWay(t *testing.T) {
 // The node through which all others joined restarts within a moment. It has no
 // seeds, and all others know it.
 func TestFirstNodeRestarts(t *testing.T) {
-	effort.Long(t)
+	testenv.Long(t)
 	for down := range 10 {
-		repeatable.Test(t, func(t *testing.T) {
+		testenv.Virtual(t, func(t *testing.T) {
 			c := swimtest.NewCluster(t, 10, quiet)
 			time.Sleep(time.Minute + time.Duration(down)*170*time.Millisecond)
 			addr := c.Nodes[0].Local().Addr
@@ -113,7 +112,7 @@ func start(t *testing.T, net *transport.MemoryNetwork, addr string, cfg swim.Con
 
 // Most addresses in DNS are those of containers that are gone.
 func TestStaleSeeds(t *testing.T) {
-	repeatable.Test(t, func(t *testing.T) {
+	testenv.Virtual(t, func(t *testing.T) {
 		c := swimtest.NewCluster(t, 5, quiet)
 		var seeds []string
 		for i := range 295 {
@@ -133,7 +132,7 @@ func TestStaleSeeds(t *testing.T) {
 // The two members are behind translators that do not let them reach their own
 // public addresses.
 func TestPairWithoutHairpin(t *testing.T) {
-	repeatable.Test(t, func(t *testing.T) {
+	testenv.Virtual(t, func(t *testing.T) {
 		net := transport.NewMemoryNetwork(3)
 		c := swimtest.NewCluster(t, 2, func(i int, cfg *swim.Config) {
 			quiet(i, cfg)
@@ -159,7 +158,7 @@ func (t noHairpin) WritePacket(p []byte, to string) error {
 
 // Ready reports the present state: a node that receives nothing is not ready.
 func TestCutOffIsNotReady(t *testing.T) {
-	repeatable.Test(t, func(t *testing.T) {
+	testenv.Virtual(t, func(t *testing.T) {
 		c := swimtest.NewCluster(t, 3, quiet)
 		time.Sleep(10 * time.Second)
 		c.Partition([]int{0, 1}, []int{2})
@@ -175,8 +174,8 @@ func TestCutOffIsNotReady(t *testing.T) {
 // A member announces an address at which no other reaches it, such as that of a
 // container. It must not occupy the others.
 func TestWrongAdvertise(t *testing.T) {
-	effort.Long(t)
-	repeatable.Test(t, func(t *testing.T) {
+	testenv.Long(t)
+	testenv.Virtual(t, func(t *testing.T) {
 		c := swimtest.NewCluster(t, 10, quiet)
 		c.Start(func(i int, cfg *swim.Config) {
 			quiet(i, cfg)

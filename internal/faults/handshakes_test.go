@@ -11,8 +11,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim"
-	"github.com/swim-go/swim/internal/effort"
-	"github.com/swim-go/swim/internal/repeatable"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/transport"
 )
 
@@ -99,10 +98,10 @@ func (t handshaking) DialStream(ctx context.Context, to string) (net.Conn, error
 // Many processes start on a busy machine, and all connect to each other. Handshakes
 // must not cause more of them, and no process may be declared failed.
 func TestHandshakesOnABusyHost(t *testing.T) {
-	effort.Long(t)
-	for _, each := range effort.Sample([]time.Duration{5 * time.Millisecond, 10 * time.Millisecond, 20 * time.Millisecond}) {
+	testenv.Long(t)
+	for _, each := range testenv.Sample([]time.Duration{5 * time.Millisecond, 10 * time.Millisecond, 20 * time.Millisecond}) {
 		t.Run(each.String(), func(t *testing.T) {
-			repeatable.Test(t, func(t *testing.T) { startOnBusyHost(t, each) })
+			testenv.Virtual(t, func(t *testing.T) { startOnBusyHost(t, each) })
 		})
 	}
 }

@@ -11,14 +11,14 @@ import (
 	"time"
 
 	"github.com/swim-go/swim"
-	"github.com/swim-go/swim/internal/effort"
+	"github.com/swim-go/swim/internal/test/testenv"
 )
 
 // inNamespace runs the test again in a process with a network of its own, in which
 // it may change interfaces. It returns true there. The test is skipped where the
 // system does not allow that.
 func inNamespace(t *testing.T) bool {
-	effort.Slow(t)
+	testenv.Slow(t)
 	const inside = "SWIM_NAMESPACE"
 	if os.Getenv(inside) != "" {
 		return true
@@ -93,7 +93,7 @@ func TestLinkLocal(t *testing.T) {
 
 // The host of a node gets another address, and another one again.
 func TestHostAddressChanges(t *testing.T) {
-	effort.Exhaustive(t)
+	testenv.Exhaustive(t)
 	if !inNamespace(t) {
 		return
 	}

@@ -5,8 +5,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim"
-	"github.com/swim-go/swim/internal/effort"
-	"github.com/swim-go/swim/internal/repeatable"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/swimtest"
 	"github.com/swim-go/swim/transport"
 )
@@ -15,8 +14,8 @@ import (
 // them for long because of that: it would accuse more healthy ones, and double the
 // traffic.
 func TestLossIsNoOutage(t *testing.T) {
-	effort.Exhaustive(t)
-	repeatable.Test(t, func(t *testing.T) {
+	testenv.Exhaustive(t)
+	testenv.Virtual(t, func(t *testing.T) {
 		const size, minutes = 30, 2
 		net := transport.NewMemoryNetwork(1)
 		swimtest.NewCluster(t, size, func(i int, cfg *swim.Config) {

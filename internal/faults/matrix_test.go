@@ -4,7 +4,7 @@ import (
 	"flag"
 	"testing"
 
-	"github.com/swim-go/swim/internal/effort"
+	"github.com/swim-go/swim/internal/test/testenv"
 )
 
 var only = flag.String("case", "", "run only this case, such as killed/sound/10/5/1; with -v it prints what all members see")
@@ -64,12 +64,12 @@ var failed = []string{
 }
 
 func TestMatrix(t *testing.T) {
-	effort.Long(t)
+	testenv.Long(t)
 	if *only != "" {
 		run(t, *only)
 		return
 	}
-	for _, text := range effort.Sample(append(chosen, failed...)) {
+	for _, text := range testenv.Sample(append(chosen, failed...)) {
 		t.Run(text, func(t *testing.T) { run(t, text) })
 	}
 }

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim"
-	"github.com/swim-go/swim/internal/repeatable"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/swimtest"
 )
 
@@ -39,7 +39,7 @@ func (d *diary) index(entry string) int {
 func TestCutOffIsTold(t *testing.T) {
 	for _, size := range []int{2, 3, 10} {
 		t.Run(fmt.Sprint(size, " members"), func(t *testing.T) {
-			repeatable.Test(t, func(t *testing.T) {
+			testenv.Virtual(t, func(t *testing.T) {
 				diaries := make([]diary, size)
 				c := swimtest.NewCluster(t, size, func(i int, cfg *swim.Config) {
 					cfg.Delegate = swim.DelegateFuncs{Event: diaries[i].note}

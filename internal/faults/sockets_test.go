@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim"
-	"github.com/swim-go/swim/internal/effort"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/transport"
 )
 
@@ -69,7 +69,7 @@ func onReal(t *testing.T, name, bind string) func(*swim.Config) {
 // A member announces a wrong address, and then the right one. Packets come from any
 // port over TCP, which is no sign of a wrong address.
 func TestUnreachedOnSockets(t *testing.T) {
-	effort.Slow(t)
+	testenv.Slow(t)
 	const wrong = "127.77.0.1:7"
 	for _, name := range realTransports {
 		t.Run(name, func(t *testing.T) {

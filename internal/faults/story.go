@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/swim-go/swim/internal/repeatable"
+	"github.com/swim-go/swim/internal/test/testenv"
 )
 
 // What users may rely on.
@@ -53,13 +53,13 @@ type story struct {
 }
 
 // Run runs a case in a bubble of its own. log receives all that its members see.
-// Only one case can run at a time: see repeatable.Test.
+// Only one case can run at a time: see testenv.Virtual.
 func Run(t *testing.T, c Case, log func(format string, args ...any)) Result {
 	s := &story{
 		Case: c, log: log, running: make(map[string]*process),
 		rng: rand.New(rand.NewPCG(c.Seed, uint64(c.Members))),
 	}
-	repeatable.TestWith(t, c.String(), func(*testing.T) {
+	testenv.VirtualWith(t, c.String(), func(*testing.T) {
 		s.began, s.net = time.Now(), newNetwork(c.Seed)
 		s.tell()
 		for _, p := range s.started {

@@ -9,8 +9,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim"
-	"github.com/swim-go/swim/internal/effort"
-	"github.com/swim-go/swim/internal/repeatable"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/transport"
 )
 
@@ -37,9 +36,9 @@ func none(string) bool { return false }
 
 // translate runs a test in a bubble with a translator.
 func translate(t *testing.T, name string, passes func(from string) bool, test func(t *testing.T, x *translator)) {
-	effort.Long(t)
+	testenv.Long(t)
 	t.Run(name, func(t *testing.T) {
-		repeatable.Test(t, func(t *testing.T) {
+		testenv.Virtual(t, func(t *testing.T) {
 			x := &translator{
 				t: t, net: transport.NewMemoryNetwork(1), log: new(logText), passes: passes,
 				counts: make(map[string]map[swim.EventKind]int),

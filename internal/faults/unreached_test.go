@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim"
-	"github.com/swim-go/swim/internal/effort"
+	"github.com/swim-go/swim/internal/test/testenv"
 )
 
 var unreachedSizes = []int{2, 3, 5, 10, 32}
@@ -17,7 +17,7 @@ var unreachedSizes = []int{2, 3, 5, 10, 32}
 // logs that. The others declare the member failed once, and take it back when they
 // reach it.
 func TestUnreachedMember(t *testing.T) {
-	for _, size := range effort.Sample(unreachedSizes) {
+	for _, size := range testenv.Sample(unreachedSizes) {
 		translate(t, fmt.Sprint("joins last of ", size), none, func(t *testing.T, x *translator) {
 			others := x.startOthers(size-1, "")
 			time.Sleep(10 * time.Second)
@@ -54,7 +54,7 @@ func judgeUnreached(x *translator, others []*swim.Node) {
 
 // The announced address stops to work, and works again later.
 func TestBecomesUnreached(t *testing.T) {
-	for _, size := range effort.Sample(unreachedSizes) {
+	for _, size := range testenv.Sample(unreachedSizes) {
 		translate(t, fmt.Sprint(size, " members"), all, func(_ *testing.T, x *translator) {
 			x.start("x")
 			others := x.startOthers(size-1, "x")
@@ -76,7 +76,7 @@ func TestBecomesUnreached(t *testing.T) {
 func TestPartlyReached(t *testing.T) {
 	// How soon all know a witness is chance: 1 to 5 suspicions in 300 seeds of
 	// the hardest case. Without witnesses there are about 70.
-	for _, c := range effort.Sample([]struct{ size, reach, most int }{
+	for _, c := range testenv.Sample([]struct{ size, reach, most int }{
 		{3, 1, 3}, {5, 1, 3}, {10, 8, 3}, {10, 4, 3}, {10, 1, 10}, {32, 15, 6}, {32, 3, 10},
 	}) {
 		reaches := func(from string) bool {
@@ -100,7 +100,7 @@ func TestPartlyReached(t *testing.T) {
 // An unreached member costs the others hardly any traffic. It is forgotten after
 // a while, and does not appear again.
 func TestUnreachedMemberIsQuiet(t *testing.T) {
-	effort.Slow(t)
+	testenv.Slow(t)
 	const size = 6
 	var sent [2]uint64
 	for i := range sent {

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/swim-go/swim/internal/repeatable"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/transport"
 )
 
@@ -76,7 +76,7 @@ func TestOptionalMethodsTakeEffect(t *testing.T) {
 		"not Prompt":         {func(m memory) Transport { return withPrompt{m, false} }, nil},
 	} {
 		t.Run(name, func(t *testing.T) {
-			repeatable.Test(t, func(t *testing.T) {
+			testenv.Virtual(t, func(t *testing.T) {
 				registered = false
 				n := startNode(t, "a", test.wrap(listenAlone(t)))
 				m, l := &n.cfg.Machine, n.port.layers

@@ -12,7 +12,7 @@ import (
 
 	"github.com/swim-go/swim/internal/core"
 	"github.com/swim-go/swim/internal/protocol"
-	"github.com/swim-go/swim/internal/repeatable"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/wire"
 )
 
@@ -42,7 +42,7 @@ func TestUnsentRequestsAreReported(t *testing.T) {
 		"no request":          {msg: wire.Message{Kind: protocol.Ack, Seq: 7}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			repeatable.Test(t, func(t *testing.T) {
+			testenv.Virtual(t, func(t *testing.T) {
 				n := startNode(t, "a", unrouted{listenAlone(t)})
 				err := n.do(t.Context(), func(time.Duration) { // meanwhile the loop takes no failure
 					for test.full && len(n.failures) < maxFailures {

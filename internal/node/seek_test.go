@@ -5,14 +5,14 @@ import (
 	"fmt"
 	"testing"
 
-	"github.com/swim-go/swim/internal/effort"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/transport"
 )
 
 // Of more seeds than a node looks at it takes others each time, and not the
 // first ones again and again.
 func TestTooManySeeds(t *testing.T) {
-	effort.Long(t)
+	testenv.Long(t)
 	tr, err := transport.NewMemoryNetwork(1).Listen("a")
 	if err != nil {
 		t.Fatal(err)

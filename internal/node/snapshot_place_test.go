@@ -10,7 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/swim-go/swim/internal/effort"
+	"github.com/swim-go/swim/internal/test/testenv"
 )
 
 func (k *kept) put(name, content string) {
@@ -171,7 +171,7 @@ func (dropping) DialStream(ctx context.Context, _ string) (net.Conn, error) {
 
 func TestRememberedAddressWithAnotherMember(t *testing.T) {
 	long := strings.Repeat("n", 255)
-	for way, configure := range effort.SampleByName("streams", map[string]func(*Config){
+	for way, configure := range testenv.SampleByName("streams", map[string]func(*Config){
 		"streams":         func(*Config) {},
 		"packets only":    func(c *Config) { c.Transport, c.CompressPackets = struct{ Transport }{c.Transport}, true },
 		"streams dropped": func(c *Config) { c.Transport = dropping{c.Transport.(StreamTransport)} },

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"github.com/swim-go/swim/internal/effort"
+	"github.com/swim-go/swim/internal/test/testenv"
 )
 
 // sender is the other end of a stream that a frame arrives on.
@@ -80,7 +80,7 @@ func TestUnopenedFramesShareABudget(t *testing.T) {
 
 // One frame of the maximum size fits, whatever that is.
 func TestLargestFrameFitsIntoTheBudget(t *testing.T) {
-	effort.Long(t)
+	testenv.Long(t)
 	for _, size := range []int{minUnopenedBytes - 1, 9_000_000, 12 << 20, 16 << 20, 16<<20 + 1} {
 		u := newUnopened(size, new(atomic.Uint64))
 		s := u.arrive("a", size)

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/swim-go/swim/internal/effort"
+	"github.com/swim-go/swim/internal/test/testenv"
 )
 
 // owners are the types of internal/core whose fields only their own methods
@@ -28,7 +28,7 @@ func TestEachStateOfTheCoreHasOneOwner(t *testing.T) {
 }
 
 func TestOwnerRulesCatch(t *testing.T) {
-	for bug, want := range effort.SampleByName("type part struct{ m *Machine }", map[string]string{
+	for bug, want := range testenv.SampleByName("type part struct{ m *Machine }", map[string]string{
 		"type part struct{ m *Machine }":                             "names the Machine",
 		"func (g *gossip) f() { _ = g.detector.(*Machine) }":         "names the Machine",
 		"func (m *Machine) f() { m.table.rows[1].refuses = true }":   "changes a field of table",

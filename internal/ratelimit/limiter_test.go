@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/swim-go/swim/internal/effort"
 	"github.com/swim-go/swim/internal/ratelimit"
+	"github.com/swim-go/swim/internal/test/testenv"
 )
 
 var off = ratelimit.Rate{PerSecond: -1}
@@ -156,7 +156,7 @@ func TestRateIsNeverExceeded(t *testing.T) {
 // Concurrent arrivals pass as often as sequential ones. An error needs two
 // calls within nanoseconds, so the test makes many attempts.
 func TestLimiterIsExactUnderConcurrency(t *testing.T) {
-	effort.Long(t)
+	testenv.Long(t)
 	const goroutines, each, burst = 4, 50_000, 100_000
 	rate := ratelimit.Rate{PerSecond: 1, Burst: burst}
 	for what, limits := range map[string]ratelimit.Limits{

@@ -7,7 +7,7 @@ import (
 
 	"github.com/swim-go/swim/internal/broadcast"
 	"github.com/swim-go/swim/internal/core"
-	"github.com/swim-go/swim/internal/effort"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/wire"
 )
 
@@ -15,7 +15,7 @@ import (
 type spread struct{ update, failure time.Duration }
 
 // crowd is the number of nodes that many broadcasts go to.
-var crowd = effort.Rounds(32, 64)
+var crowd = testenv.Rounds(32, 64)
 
 // membershipUnder runs a crowd of nodes with a rate of broadcasts, and returns the times that
 // changes of members took meanwhile.
@@ -66,7 +66,7 @@ func membershipUnder(t *testing.T, perSecond int) (s spread, total broadcast.Sta
 // A thousand broadcasts a second in a large cluster: each node receives each one once, the
 // queues stay short, and changes of members spread as fast as without broadcasts.
 func TestAThousandBroadcastsASecondDelayNoClaims(t *testing.T) {
-	effort.Exhaustive(t)
+	testenv.Exhaustive(t)
 	quiet, _ := membershipUnder(t, 0)
 	busy, total := membershipUnder(t, 1000)
 	t.Logf("a change of metadata took %v, without broadcasts %v; a crash %v, without %v", busy.update, quiet.update, busy.failure, quiet.failure)
@@ -81,7 +81,7 @@ func TestAThousandBroadcastsASecondDelayNoClaims(t *testing.T) {
 
 // All members change all the time, and broadcasts still arrive.
 func TestAStormOfClaimsDelaysNoBroadcasts(t *testing.T) {
-	effort.Long(t)
+	testenv.Long(t)
 	s := talking(3)
 	cluster(s, 32)
 	s.Run(15 * time.Second)
@@ -105,7 +105,7 @@ func TestAStormOfClaimsDelaysNoBroadcasts(t *testing.T) {
 
 // Payloads larger than a packet arrive, though the streams for them break.
 func TestLargeBroadcastsReachAll(t *testing.T) {
-	effort.Long(t)
+	testenv.Long(t)
 	s := talking(6)
 	s.Net.StreamTime = StreamTime
 	cluster(s, 32)
@@ -223,7 +223,7 @@ func TestReliableSends(t *testing.T) {
 
 // If more members send than fit one comparison, they take turns.
 func TestBroadcastsOfManyOrigins(t *testing.T) {
-	effort.Exhaustive(t)
+	testenv.Exhaustive(t)
 	s := talking(19)
 	cluster(s, 150)
 	s.Run(10 * time.Second)

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim/internal/broadcast"
-	"github.com/swim-go/swim/internal/effort"
+	"github.com/swim-go/swim/internal/test/testenv"
 )
 
 // audience checks that each node receives each broadcast once, and in the order of its
@@ -125,8 +125,8 @@ func chatter(a *audience, perSecond int, from, until time.Duration, bytes int) {
 // 64 nodes send 200 broadcasts a second for five seconds, on a network that loses a tenth of
 // the packets and duplicates a tenth. Each node receives each one once, in order.
 func TestBroadcastsReachAllOnce(t *testing.T) {
-	effort.Exhaustive(t)
-	for seed := range uint64(effort.Rounds(1, 2)) {
+	testenv.Exhaustive(t)
+	for seed := range uint64(testenv.Rounds(1, 2)) {
 		s := talking(seed)
 		cluster(s, 64)
 		s.Run(15 * time.Second)

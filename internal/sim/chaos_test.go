@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"testing"
 
-	"github.com/swim-go/swim/internal/effort"
+	"github.com/swim-go/swim/internal/test/testenv"
 )
 
 var (
@@ -35,9 +35,9 @@ func replay(t *testing.T, seed uint64) string {
 // TestChaos runs random clusters through random faults. The command chaos in
 // benchmarks runs any number of seeds.
 func TestChaos(t *testing.T) {
-	effort.Long(t)
+	testenv.Long(t)
 	transitions := 0
-	seeds := eachSeed(effort.FirstSeed(), len(effort.Seeds(12, 60)), func(seed uint64) {
+	seeds := eachSeed(testenv.FirstSeed(), len(testenv.Seeds(12, 60)), func(seed uint64) {
 		n, err := Chaos(seed)
 		if err != nil {
 			t.Fatalf("%v\n%s", err, replay(t, seed))

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/swim-go/swim/internal/core"
-	"github.com/swim-go/swim/internal/effort"
 	"github.com/swim-go/swim/internal/protocol"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/wire"
 )
 
@@ -98,7 +98,7 @@ func TestClogsOverlap(t *testing.T) {
 
 // A clog holds a limited number of messages, and lost ones are counted.
 func TestClogOverflows(t *testing.T) {
-	effort.Long(t)
+	testenv.Long(t)
 	s, a, b := pair()
 	s.Clog("a", "b")
 	if got := post(s, a, b, maxClogged+7, false); got != 0 || s.ClogsShed != 7 {

@@ -5,13 +5,13 @@ import (
 	"time"
 
 	"github.com/swim-go/swim/internal/core"
-	"github.com/swim-go/swim/internal/effort"
+	"github.com/swim-go/swim/internal/test/testenv"
 )
 
 // Gossip misses the members that are cut off, and the dismisser is gone when
 // they return. Afterwards the comparisons find no difference.
 func TestDismissalSpreadsAndSettles(t *testing.T) {
-	effort.Long(t)
+	testenv.Long(t)
 	for _, streams := range []bool{true, false} {
 		s, told := New(1), make(map[string]int)
 		s.Net.Streams, s.Net.Loss = streams, 0.02

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"github.com/swim-go/swim/internal/core"
-	"github.com/swim-go/swim/internal/effort"
 	"github.com/swim-go/swim/internal/protocol"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/wire"
 )
 
@@ -28,12 +28,12 @@ func firewalls(size int) map[string]func(from, to string) bool {
 // network. No healthy member is declared failed, and what happens to the others is known
 // to all.
 func TestFirewalls(t *testing.T) {
-	effort.Exhaustive(t)
+	testenv.Exhaustive(t)
 	for _, dropped := range []string{"packets", "streams"} {
 		for _, size := range []int{4, 11, 40} {
 			for where, firewall := range firewalls(size) {
 				t.Run(fmt.Sprintf("%s %s of %d", dropped, where, size), func(t *testing.T) {
-					for seed := range uint64(effort.Rounds(1, 4)) {
+					for seed := range uint64(testenv.Rounds(1, 4)) {
 						behindFirewall(t, seed, size, dropped == "packets", firewall)
 					}
 				})

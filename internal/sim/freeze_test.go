@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim/internal/core"
-	"github.com/swim-go/swim/internal/effort"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/wire"
 )
 
@@ -16,9 +16,9 @@ import (
 // these are lost, and it notices the freeze or not. A frozen member may be declared failed,
 // which it refutes later. A member that never froze may not be declared failed.
 func TestFreezesBuryNobodyElse(t *testing.T) {
-	effort.Long(t)
+	testenv.Long(t)
 	var sum frozenRun
-	seeds := eachSeed(effort.FirstSeed(), len(effort.Seeds(24, 48)), func(seed uint64) {
+	seeds := eachSeed(testenv.FirstSeed(), len(testenv.Seeds(24, 48)), func(seed uint64) {
 		r := freezes(t, seed, core.LAN())
 		if r.wrong != "" {
 			t.Fatalf("%s\n%s", r.wrong, replay(t, seed))

@@ -6,18 +6,18 @@ import (
 	"time"
 
 	"github.com/swim-go/swim/internal/core"
-	"github.com/swim-go/swim/internal/effort"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/wire"
 )
 
 // TestNoGhosts: a node was cut off or paused for so long that all others have forgotten
 // the members that went meanwhile. When it returns, it does not bring them back.
 func TestNoGhosts(t *testing.T) {
-	effort.Exhaustive(t)
+	testenv.Exhaustive(t)
 	for _, away := range []string{"cut off", "paused", "paused unnoticed"} {
 		for _, size := range []int{4, 9, 30} {
 			t.Run(fmt.Sprintf("%s of %d", away, size), func(t *testing.T) {
-				for seed := range uint64(effort.Rounds(2, 4)) {
+				for seed := range uint64(testenv.Rounds(2, 4)) {
 					returnLate(t, seed, size, away)
 				}
 			})
@@ -83,7 +83,7 @@ func returnLate(t *testing.T, seed uint64, size int, away string) {
 // TestLongPartitionHeals: two halves that have forgotten each other meet again. All
 // members are old and unknown to the others, and each has to say that it is alive.
 func TestLongPartitionHeals(t *testing.T) {
-	effort.Exhaustive(t)
+	testenv.Exhaustive(t)
 	for _, streams := range []bool{true, false} {
 		for _, size := range []int{6, 40, 100} {
 			s := New(uint64(size))

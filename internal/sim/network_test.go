@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/swim-go/swim/internal/core"
-	"github.com/swim-go/swim/internal/effort"
 	"github.com/swim-go/swim/internal/protocol"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/wire"
 )
 
@@ -33,7 +33,7 @@ func post(s *Sim, from, to *Node, n int, stream bool) uint64 {
 }
 
 func TestLossAndDuplication(t *testing.T) {
-	effort.Long(t)
+	testenv.Long(t)
 	for _, test := range []struct {
 		what        string
 		spoil       func(n *Network)

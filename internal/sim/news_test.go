@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/swim-go/swim/internal/core"
-	"github.com/swim-go/swim/internal/effort"
 	"github.com/swim-go/swim/internal/protocol"
+	"github.com/swim-go/swim/internal/test/testenv"
 )
 
 // newsReaches changes the metadata of members one after another, and returns the longest
@@ -45,7 +45,7 @@ func newsReaches(t *testing.T, s *Sim, changes int, every time.Duration) (worst 
 // Gossip alone nearly always reaches all nodes of a cluster of 64. A comparison of tables
 // finds the changes that loss made it miss within some probes.
 func TestNewsReachesAll(t *testing.T) {
-	effort.Long(t)
+	testenv.Long(t)
 	for _, loss := range []float64{0, 0.05} {
 		s := New(1)
 		cluster(s, 64)
@@ -61,7 +61,7 @@ func TestNewsReachesAll(t *testing.T) {
 // wait than a packet holds, gossip does not wait for its interval. No member sends more
 // than its limit for that.
 func TestNewsOfAllAtOnce(t *testing.T) {
-	effort.Long(t)
+	testenv.Long(t)
 	const size, limit = 100, 128 << 10 // see maxGossipRate in package core
 	s := New(1)
 	cluster(s, size)

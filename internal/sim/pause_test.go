@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim/internal/core"
-	"github.com/swim-go/swim/internal/effort"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/wire"
 )
 
@@ -34,7 +34,7 @@ func pauseCluster(size int, params core.Params, oneWay bool) (s *Sim, failures *
 // stream. Where packets use connections, probes open no streams, so there are
 // fewer tries.
 func TestPausesUnderLoss(t *testing.T) {
-	pauses := effort.Rounds(50, 500)
+	pauses := testenv.Rounds(50, 500)
 	for name, params := range map[string]core.Params{"LAN": core.LAN(), "fast": core.Fast()} {
 		for oneWay, allowed := range map[bool]int{false: pauses / 500, true: pauses / 25} {
 			for _, size := range []int{2, 3, 8} {

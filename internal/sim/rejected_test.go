@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"github.com/swim-go/swim/internal/core"
-	"github.com/swim-go/swim/internal/effort"
 	"github.com/swim-go/swim/internal/protocol"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/wire"
 )
 
@@ -98,7 +98,7 @@ func TestFirstOneBack(t *testing.T) {
 // A node was cut off for long. The first packet after that comes from a process that it
 // does not know, and the others live.
 func TestNewcomerEndsACut(t *testing.T) {
-	effort.Long(t)
+	testenv.Long(t)
 	for _, size := range []int{3, 8, 40} {
 		for seed := range uint64(5) {
 			s := New(seed)

@@ -4,16 +4,16 @@ import (
 	"testing"
 	"time"
 
-	"github.com/swim-go/swim/internal/effort"
+	"github.com/swim-go/swim/internal/test/testenv"
 )
 
 // TestRestartWithoutSeeds: the node through which all others joined restarts at once,
 // and has nobody to join. The first member that pings it brings it back.
 func TestRestartWithoutSeeds(t *testing.T) {
-	effort.Long(t)
+	testenv.Long(t)
 	for _, streams := range []bool{true, false} {
 		for _, size := range []int{2, 5, 10, 40} {
-			for seed := range uint64(effort.Rounds(3, 10)) {
+			for seed := range uint64(testenv.Rounds(3, 10)) {
 				s := New(seed)
 				s.Net.Streams = streams
 				cluster(s, size)

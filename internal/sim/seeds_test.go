@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"github.com/swim-go/swim/internal/core"
-	"github.com/swim-go/swim/internal/effort"
 	"github.com/swim-go/swim/internal/protocol"
+	"github.com/swim-go/swim/internal/test/testenv"
 )
 
 // seedInterval is the default, which no test here changes.
@@ -32,7 +32,7 @@ func seek(s *Sim, n int, seeds ...string) *Seekers {
 // Two clusters that do not know each other merge, in whichever of them the seeds are.
 // Without seeds they never do.
 func TestSeedsMergeClustersThatNeverMet(t *testing.T) {
-	effort.Exhaustive(t)
+	testenv.Exhaustive(t)
 	const n = 40
 	for name, test := range map[string]struct {
 		seeds  []string
@@ -122,7 +122,7 @@ func TestRoundsEndWithTheAnswers(t *testing.T) {
 // In a cluster of any size a few members ask a seed in each interval, and only a seed at
 // whose address they know no live member.
 func TestFewLookAround(t *testing.T) {
-	effort.Exhaustive(t)
+	testenv.Exhaustive(t)
 	for _, n := range []int{3, 16, 64} {
 		for _, dead := range []bool{true, false} {
 			s := New(uint64(n))

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/swim-go/swim/internal/core"
-	"github.com/swim-go/swim/internal/effort"
 	"github.com/swim-go/swim/internal/protocol"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/wire"
 )
 
@@ -152,7 +152,7 @@ func TestCrashAndRestart(t *testing.T) {
 // meanwhile and know it already, so joiners announce themselves too. All must know all
 // soon, and not only after the next periodic sync.
 func TestManyJoinAtOnce(t *testing.T) {
-	effort.Long(t)
+	testenv.Long(t)
 	const seeds, n = 10, 64
 	missing := map[time.Duration]int{}
 	for seed := range uint64(seeds) {

@@ -7,19 +7,19 @@ import (
 	"time"
 
 	"github.com/swim-go/swim/internal/core"
-	"github.com/swim-go/swim/internal/effort"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/internal/sim"
+	"github.com/swim-go/swim/internal/test/testenv"
 )
 
 // TestFailuresHaveNoLongTail lets a host vanish in each of 20 clusters. The slowest of
 // all failures takes less than twice as long as the median until all know of it. Without
 // neighbours that probe each other (see core/neighbour.go), it takes three times as long.
 func TestFailuresHaveNoLongTail(t *testing.T) {
-	effort.Exhaustive(t)
+	testenv.Exhaustive(t)
 	for _, size := range []int{8, 32, 128} {
 		var times []time.Duration
-		for seed := range effort.Rounds(20, 50) {
+		for seed := range testenv.Rounds(20, 50) {
 			s := sim.New(uint64(seed))
 			s.Net.Streams = true
 			for i := range size {
@@ -52,9 +52,9 @@ func TestFailuresHaveNoLongTail(t *testing.T) {
 // Each member is probed in every second period, also after a rolling deployment
 // under new names.
 func TestRingSurvivesADeployment(t *testing.T) {
-	effort.Long(t)
+	testenv.Long(t)
 	const size = 32
-	for seed := range effort.Rounds(1, 5) {
+	for seed := range testenv.Rounds(1, 5) {
 		s := sim.New(uint64(seed))
 		s.Start("seed")
 		for i := range size {

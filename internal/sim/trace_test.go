@@ -11,7 +11,7 @@ import (
 	"testing"
 
 	"github.com/swim-go/swim/internal/core"
-	"github.com/swim-go/swim/internal/effort"
+	"github.com/swim-go/swim/internal/test/testenv"
 )
 
 // The trace is a checksum of all outputs of all Machines in a run with random
@@ -74,7 +74,7 @@ func traceFile(t *testing.T, path string) io.Writer {
 // The second run writes its steps, which must not change the checksum either.
 func TestTraceRepeats(t *testing.T) {
 	sums := make(map[uint64]bool)
-	for _, seed := range effort.Seeds(3, 3) {
+	for _, seed := range testenv.Seeds(3, 3) {
 		first, second := runTrace(seed, nil), runTrace(seed, io.Discard)
 		if first.sum != second.sum || first.inputs != second.inputs {
 			t.Errorf("seed %d: %d inputs and checksum %x, then %d and %x", seed, first.inputs, first.sum, second.inputs, second.sum)
@@ -87,7 +87,7 @@ func TestTraceRepeats(t *testing.T) {
 }
 
 func TestTraceUsesEveryMethod(t *testing.T) {
-	effort.Slow(t)
+	testenv.Slow(t)
 	unused := make(map[string]bool)
 	for method := range reflect.TypeFor[*core.Machine]().Methods() {
 		unused[method.Name] = true

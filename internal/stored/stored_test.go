@@ -16,7 +16,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim"
-	"github.com/swim-go/swim/internal/repeatable"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/security"
 	"github.com/swim-go/swim/transport"
 )
@@ -77,7 +77,7 @@ func (r release) testSnapshot(t *testing.T) {
 		{Name: "zürich<1>", Addr: "127.74.0.3:7946"},
 		{Name: "dan", Addr: "127.74.0.4:7946"}, // had failed
 	} {
-		repeatable.Test(t, func(t *testing.T) {
+		testenv.Virtual(t, func(t *testing.T) {
 			network := transport.NewMemoryNetwork(1)
 			start := func(name, addr, snapshot string, primary int) *swim.Node {
 				keys := r.keyring(t)
@@ -120,7 +120,7 @@ func TestEarlierToken(t *testing.T) {
 func TestStoredTokenKeepsItsLimits(t *testing.T) {
 	token, err := os.ReadFile(private(t, "token-44ff5e1.txt"))
 	check(t, err)
-	repeatable.Test(t, func(t *testing.T) {
+	testenv.Virtual(t, func(t *testing.T) {
 		admit := security.RequireToken("stored", ed25519.NewKeyFromSeed(make([]byte, 32)).Public().(ed25519.PublicKey))
 		bob := swim.Member{Name: "bob", Addr: "127.74.0.2:7946"}
 		time.Sleep(time.Until(time.Date(2099, 12, 31, 0, 0, 0, 0, time.UTC)))
@@ -143,7 +143,7 @@ func TestEarlierPassphrase(t *testing.T) {
 }
 
 func TestEarlierSnapshot(t *testing.T) {
-	repeatable.Test(t, func(t *testing.T) {
+	testenv.Virtual(t, func(t *testing.T) {
 		network := transport.NewMemoryNetwork(1)
 		start := func(name, addr, snapshot string) *swim.Node {
 			endpoint, err := network.Listen(addr)

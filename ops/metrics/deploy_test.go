@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"github.com/swim-go/swim"
-	"github.com/swim-go/swim/internal/effort"
+	"github.com/swim-go/swim/internal/test/testenv"
 )
 
 // The alerts and the dashboard use metrics and labels that exist.
@@ -113,7 +113,7 @@ func fromDashboard(t *testing.T) (expressions []string) {
 // Prometheus's own tool reads all expressions, and each alert fires in its case
 // alone.
 func TestAlerts(t *testing.T) {
-	effort.Exhaustive(t)
+	testenv.Exhaustive(t)
 	promtool, err := exec.LookPath("promtool")
 	if err != nil {
 		t.Skip("no promtool")

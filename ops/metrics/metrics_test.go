@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"github.com/swim-go/swim"
-	"github.com/swim-go/swim/internal/repeatable"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/swimtest"
 )
 
@@ -93,7 +93,7 @@ func TestTextFormat(t *testing.T) {
 }
 
 func TestHandler(t *testing.T) {
-	repeatable.Test(t, func(t *testing.T) {
+	testenv.Virtual(t, func(t *testing.T) {
 		node := swimtest.NewCluster(t, 3, nil).Nodes[0]
 		response := httptest.NewRecorder()
 		Handler(node).ServeHTTP(response, httptest.NewRequest("GET", "/metrics", nil))

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/swim-go/swim/internal/effort"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/security"
 	"github.com/swim-go/swim/transport"
 )
@@ -32,7 +32,7 @@ func (c *narrowConn) Write(p []byte) (int, error) {
 }
 
 func TestConnectionsOverANarrowPath(t *testing.T) {
-	effort.Slow(t)
+	testenv.Slow(t)
 	for _, over := range []string{"TCP", "TLS"} {
 		withSite(t, over, 4, func(s *site) {
 			repair := s.drop(func(from, to string, bytes int) bool {
@@ -82,7 +82,7 @@ func (s *site) reload(id string, signer *tls.Certificate) {
 
 // The open connections still work.
 func TestReloadedCertificateShowsAtOnce(t *testing.T) {
-	effort.Slow(t)
+	testenv.Slow(t)
 	withSite(t, "TLS", 4, func(s *site) {
 		s.reload("d", new(s.certify("other", nil)))
 		for _, id := range []string{"a", "d", "b", "a"} {
@@ -112,7 +112,7 @@ func TestHandshakesOfOtherProgramsAreNoProblem(t *testing.T) {
 }
 
 func TestLockedOutMemberBlamesItself(t *testing.T) {
-	effort.Slow(t)
+	testenv.Slow(t)
 	during := func(s *site, want string) {
 		for range 3 {
 			time.Sleep(20 * time.Second)

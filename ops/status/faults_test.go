@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim"
-	"github.com/swim-go/swim/internal/effort"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/query"
 	"github.com/swim-go/swim/transport"
 )
@@ -80,7 +80,7 @@ func TestConflictBeforeNew(t *testing.T) {
 }
 
 func TestRepairedStreamsAreGoodAtOnce(t *testing.T) {
-	effort.Long(t)
+	testenv.Long(t)
 	bubble(t, 4, nil, func(t *testing.T, c *cluster) {
 		c.blocked.Store("node-3")
 		time.Sleep(10 * time.Minute)

@@ -11,7 +11,7 @@ import (
 	"github.com/swim-go/swim"
 	"github.com/swim-go/swim/internal/guest"
 	"github.com/swim-go/swim/internal/node"
-	"github.com/swim-go/swim/internal/repeatable"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/interop"
 	"github.com/swim-go/swim/transport"
 )
@@ -28,7 +28,7 @@ type guests struct {
 func guestAddr(i int) string { return fmt.Sprintf("10.0.0.%d:7946", i) }
 
 func withGuests(t *testing.T, answering, mute int, test func(*guests)) {
-	repeatable.Test(t, func(t *testing.T) {
+	testenv.Virtual(t, func(t *testing.T) {
 		g := &guests{T: t, network: transport.NewMemoryNetwork(1)}
 		for i := range answering + mute {
 			sockets, err := g.network.Listen(guestAddr(i))

@@ -17,9 +17,8 @@ import (
 
 	"github.com/swim-go/swim"
 	"github.com/swim-go/swim/internal/address"
-	"github.com/swim-go/swim/internal/effort"
 	"github.com/swim-go/swim/internal/envelope"
-	"github.com/swim-go/swim/internal/repeatable"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/security"
 	"github.com/swim-go/swim/seeds"
 	"github.com/swim-go/swim/transport"
@@ -218,14 +217,14 @@ var stories = []story{
 
 // Each fault is named soon, for as long as it lasts, and no longer.
 func TestFindingsTellThePresent(t *testing.T) {
-	effort.Long(t)
+	testenv.Long(t)
 	// More of the same rounds show no other race, and cost ten times as much.
-	lasts := time.Duration(effort.Rounds(1, 5)) * time.Minute
-	step := time.Duration(effort.Rounds(53, 17)) * time.Second // at all phases of a SeedInterval
-	if repeatable.DetectsRaces {
+	lasts := time.Duration(testenv.Rounds(1, 5)) * time.Minute
+	step := time.Duration(testenv.Rounds(53, 17)) * time.Second // at all phases of a SeedInterval
+	if testenv.DetectsRaces {
 		lasts, step = 17*time.Second, 17*time.Second
 	}
-	for _, story := range effort.Sample(stories) {
+	for _, story := range testenv.Sample(stories) {
 		t.Run(story.name, func(t *testing.T) {
 			withSite(t, story.over, 4, func(s *site) {
 				asked := slices.Sorted(maps.Keys(story.want))
@@ -257,9 +256,9 @@ func TestFindingsTellThePresent(t *testing.T) {
 func nothing(lines []string) bool { return len(lines) == 0 }
 
 func TestHealthySiteHasNoFindings(t *testing.T) {
-	effort.Long(t)
-	rounds := map[string]int{"UDP": effort.Rounds(10, 100), "TCP": 3, "TLS": 3}
-	for _, over := range effort.Sample([]string{"UDP", "TCP", "TLS"}) {
+	testenv.Long(t)
+	rounds := map[string]int{"UDP": testenv.Rounds(10, 100), "TCP": 3, "TLS": 3}
+	for _, over := range testenv.Sample([]string{"UDP", "TCP", "TLS"}) {
 		withSite(t, over, 8, func(s *site) {
 			s.network.SetFaults(transport.Faults{Loss: 0.05, MinDelay: time.Millisecond, MaxDelay: 5 * time.Millisecond})
 			for range rounds[over] {

@@ -21,7 +21,7 @@ import (
 
 	"github.com/swim-go/swim"
 	"github.com/swim-go/swim/internal/node"
-	"github.com/swim-go/swim/internal/repeatable"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/query"
 	"github.com/swim-go/swim/security"
 	"github.com/swim-go/swim/transport"
@@ -57,7 +57,7 @@ type setup struct {
 const siteSeed = "10.0.0.1:7946"
 
 func withSite(t *testing.T, over string, size int, test func(*site)) {
-	repeatable.Test(t, func(t *testing.T) {
+	testenv.Virtual(t, func(t *testing.T) {
 		s := &site{T: t, network: transport.NewMemoryNetwork(1), over: over, key: security.GenerateKey(), agents: make(map[string]*agent)}
 		s.authority = new(s.certify("authority", nil))
 		s.network.SetFaults(transport.Faults{MinDelay: time.Millisecond, MaxDelay: 2 * time.Millisecond})

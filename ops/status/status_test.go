@@ -13,8 +13,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim"
-	"github.com/swim-go/swim/internal/effort"
-	"github.com/swim-go/swim/internal/repeatable"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/query"
 	"github.com/swim-go/swim/security"
 	"github.com/swim-go/swim/swimtest"
@@ -34,7 +33,7 @@ type cluster struct {
 // bubble runs a test with a cluster of n members. options may be nil.
 func bubble(t *testing.T, n int, options func(i int) Options, test func(t *testing.T, c *cluster)) {
 	t.Helper()
-	repeatable.Test(t, func(t *testing.T) {
+	testenv.Virtual(t, func(t *testing.T) {
 		c := &cluster{t: t, options: options}
 		c.Cluster = swimtest.NewCluster(t, 0, nil)
 		for range n {
@@ -105,7 +104,7 @@ func TestHealthyClusterHasNoFindings(t *testing.T) {
 
 // Each kind of failure is named, from the view of any member.
 func TestExamineNamesWhatIsWrong(t *testing.T) {
-	effort.Long(t)
+	testenv.Long(t)
 	bubble(t, 8, nil, func(t *testing.T, c *cluster) {
 		time.Sleep(time.Minute)
 		c.Network.Cut([]string{"node-1"}, []string{"node-2"})
@@ -128,7 +127,7 @@ func TestExamineNamesWhatIsWrong(t *testing.T) {
 // After a repair, the pings of Examine clear a bad link at once. Probes would
 // need some more minutes.
 func TestRepairedLinkIsGoodAtOnce(t *testing.T) {
-	effort.Long(t)
+	testenv.Long(t)
 	bubble(t, 8, nil, func(t *testing.T, c *cluster) {
 		c.Network.Cut([]string{"node-1"}, []string{"node-2"})
 		c.Await("probes notice it", func() bool { return c.Nodes[1].Stats().DegradedLinks == 1 })
@@ -143,7 +142,7 @@ func TestRepairedLinkIsGoodAtOnce(t *testing.T) {
 // A probe notices a bad link after some periods for each member of the cluster,
 // so Examine finds it by pings also in large ones.
 func TestLinkIsFoundInLargeClusters(t *testing.T) {
-	effort.Slow(t)
+	testenv.Slow(t)
 	bubble(t, 60, nil, func(t *testing.T, c *cluster) {
 		time.Sleep(10 * time.Second)
 		for _, pair := range [][2]string{{"node-0", "node-54"}, {"node-40", "node-41"}} {
@@ -157,7 +156,7 @@ func TestLinkIsFoundInLargeClusters(t *testing.T) {
 // Pings of members that do not respond delay others, but no link is called bad
 // because of a ping that was never sent.
 func TestNoLinkIsBadWithoutPings(t *testing.T) {
-	effort.Slow(t)
+	testenv.Slow(t)
 	bubble(t, 60, nil, func(t *testing.T, c *cluster) {
 		time.Sleep(time.Minute)
 		var sides [2][]string

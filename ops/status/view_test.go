@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim"
-	"github.com/swim-go/swim/internal/effort"
+	"github.com/swim-go/swim/internal/test/testenv"
 )
 
 // reportWith makes node-1 answer with a view, and returns what node-0 reports.
@@ -44,7 +44,7 @@ func TestMalformedViewIsNamed(t *testing.T) {
 
 func TestNoViewBreaksTheReport(t *testing.T) {
 	bubble(t, 3, nil, func(t *testing.T, c *cluster) {
-		for _, seed := range effort.Seeds(30, 1000) {
+		for _, seed := range testenv.Seeds(30, 1000) {
 			var v View
 			scramble(reflect.ValueOf(&v).Elem(), rand.New(rand.NewPCG(seed, 0)))
 			v.Name, v.Findings = "node-1", slices.DeleteFunc(v.Findings, func(f Finding) bool { return !f.plausible() })

@@ -20,7 +20,7 @@ import (
 const patience = 20 * time.Second
 
 // hunting reports whether to run the checks that a stall of the machine can
-// fail. It stands in for effort.All, since this module imports nothing internal.
+// fail. It stands in for testenv.All, since this module imports nothing internal.
 func hunting() bool { return os.Getenv("SWIM_TESTS") == "all" }
 
 func must[T any](v T, err error) T {

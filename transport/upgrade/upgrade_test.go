@@ -17,8 +17,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim"
-	"github.com/swim-go/swim/internal/effort"
-	"github.com/swim-go/swim/internal/repeatable"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/swimtest"
 	"github.com/swim-go/swim/transport"
 )
@@ -54,7 +53,7 @@ func (l withServer) Close() error {
 }
 
 func TestContract(t *testing.T) {
-	effort.Slow(t)
+	testenv.Slow(t)
 	for _, scheme := range []string{"http", "https"} {
 		t.Run(scheme, func(t *testing.T) {
 			swimtest.TestTransport(t, func(t *testing.T) swim.Transport {
@@ -111,7 +110,7 @@ func call(l *Listener) (net.Conn, *httptest.ResponseRecorder) {
 }
 
 func TestConnectionsHaveNoDeadline(t *testing.T) {
-	repeatable.Test(t, func(t *testing.T) {
+	testenv.Virtual(t, func(t *testing.T) {
 		l := NewListener(nil)
 		out, _ := call(l)
 		must(io.ReadFull(out, make([]byte, len(switching))))
@@ -124,7 +123,7 @@ func TestConnectionsHaveNoDeadline(t *testing.T) {
 }
 
 func TestConnectionsThatWaitAreBounded(t *testing.T) {
-	repeatable.Test(t, func(t *testing.T) {
+	testenv.Virtual(t, func(t *testing.T) {
 		l := NewListener(nil)
 		var out net.Conn
 		for range maxWaiting {
@@ -191,7 +190,7 @@ func responding(response string, got chan<- *http.Request) func(context.Context,
 }
 
 func TestResponses(t *testing.T) {
-	repeatable.Test(t, func(t *testing.T) {
+	testenv.Virtual(t, func(t *testing.T) {
 		for _, c := range []struct {
 			response, want string
 			refused        bool

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim"
-	"github.com/swim-go/swim/internal/repeatable"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/transport"
 )
 
@@ -35,7 +35,7 @@ func started(t *testing.T, n int, listen Listen) *Cluster {
 }
 
 func TestChangesReachAllAndNobodyIsAccused(t *testing.T) {
-	repeatable.Test(t, func(t *testing.T) {
+	testenv.Virtual(t, func(t *testing.T) {
 		_, listen := memory()
 		c := started(t, 8, listen)
 		time.Sleep(time.Minute)
@@ -60,7 +60,7 @@ func TestChangesReachAllAndNobodyIsAccused(t *testing.T) {
 
 // Reports about a node that runs but cannot be reached are counted.
 func TestAccusationsAreCounted(t *testing.T) {
-	repeatable.Test(t, func(t *testing.T) {
+	testenv.Virtual(t, func(t *testing.T) {
 		net, listen := memory()
 		c := started(t, 4, listen)
 		net.Isolate(name(1))
@@ -73,7 +73,7 @@ func TestAccusationsAreCounted(t *testing.T) {
 
 // The wait for a change that no node reports ends with ctx.
 func TestUnheardChange(t *testing.T) {
-	repeatable.Test(t, func(t *testing.T) {
+	testenv.Virtual(t, func(t *testing.T) {
 		net, listen := memory()
 		c := started(t, 3, listen)
 		net.Isolate(name(0), name(1), name(2))
@@ -86,7 +86,7 @@ func TestUnheardChange(t *testing.T) {
 }
 
 func TestFailedJoinsAreCounted(t *testing.T) {
-	repeatable.Test(t, func(t *testing.T) {
+	testenv.Virtual(t, func(t *testing.T) {
 		net, listen := memory()
 		c, err := Start(t.Context(), 3, listen)
 		if err != nil {
@@ -141,7 +141,7 @@ func TestListenErrorLeavesNothing(t *testing.T) {
 }
 
 func TestCanary(t *testing.T) {
-	repeatable.Test(t, func(t *testing.T) {
+	testenv.Virtual(t, func(t *testing.T) {
 		c := StartCanary()
 		time.Sleep(time.Second)
 		if rarely, most := c.Stop(); rarely != 0 || most != 0 || len(c.late) < 198 {

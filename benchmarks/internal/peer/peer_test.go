@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim/benchmarks/internal/peer"
-	"github.com/swim-go/swim/internal/repeatable"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/security"
 )
 
@@ -27,7 +27,7 @@ func setUps() map[string]peer.Library {
 // inBubble runs a test for each setting in virtual time.
 func inBubble(t *testing.T, name string, f func(t *testing.T)) {
 	t.Run(name, func(t *testing.T) {
-		repeatable.Test(t, func(t *testing.T) {
+		testenv.Virtual(t, func(t *testing.T) {
 			// A running probe of memberlist outlives its node by seconds.
 			t.Cleanup(func() { time.Sleep(time.Minute) })
 			f(t)

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim"
-	"github.com/swim-go/swim/internal/effort"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/transport"
 )
 
@@ -64,7 +64,7 @@ func (r *roaming) AcceptStream() (net.Conn, error) {
 // The address of a host changes. Its node announces the new one within three
 // seconds, and before the others declare it failed.
 func TestHostMoves(t *testing.T) {
-	effort.Long(t)
+	testenv.Long(t)
 	for _, interval := range []time.Duration{time.Second, 5 * time.Second} {
 		for _, size := range []int{2, 3, 10} {
 			t.Run(fmt.Sprintf("%d members, probes each %v", size, interval), func(t *testing.T) {

@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim"
-	"github.com/swim-go/swim/internal/effort"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/transport"
 )
 
@@ -270,7 +270,7 @@ func TestMissedBroadcastsAreTold(t *testing.T) {
 // A callback that never returns costs its node nothing but memory within a
 // limit.
 func TestBlockedBroadcastDelegate(t *testing.T) {
-	effort.Long(t)
+	testenv.Long(t)
 	bubble(t, func(t *testing.T, n network) {
 		release := make(chan struct{})
 		e := &ear{each: func(swim.Member, string, []byte) { <-release }}
@@ -357,16 +357,16 @@ func TestLastWords(t *testing.T) {
 // them, a thousand broadcasts a second, each to each once and in order, and all
 // stay alive to all.
 func TestManyBroadcastsReachAllOnce(t *testing.T) {
-	effort.Long(t)
+	testenv.Long(t)
 	bubble(t, func(t *testing.T, n network) {
 		var names []string
-		for i := range effort.Rounds(32, 64) {
+		for i := range testenv.Rounds(32, 64) {
 			names = append(names, fmt.Sprint("n", i))
 		}
 		nodes, ears := n.hearing(names...)
 		n.pass(12 * time.Second) // so that none is a joiner any more
 		n.SetFaults(transport.Faults{MinDelay: 200 * time.Microsecond, MaxDelay: 2 * time.Millisecond, Loss: 0.05, Duplicate: 0.05})
-		sent, total := make([]int, len(nodes)), effort.Rounds(200, 1500)
+		sent, total := make([]int, len(nodes)), testenv.Rounds(200, 1500)
 		for i := range total {
 			who := i * 7 % len(nodes)
 			sent[who]++
@@ -419,7 +419,7 @@ func TestJoinersHearWhatWasSaidBefore(t *testing.T) {
 
 // A Broadcast that waits for room in the queue returns when its node leaves.
 func TestLeaveEndsWaitingBroadcast(t *testing.T) {
-	effort.Long(t)
+	testenv.Long(t)
 	bubble(t, func(t *testing.T, n network) {
 		a := n.cluster("a", "b")[0]
 		ended, sent := make(chan error, 1), new(atomic.Int64)

@@ -16,7 +16,7 @@ import (
 
 	"github.com/swim-go/swim"
 	"github.com/swim-go/swim/codec"
-	"github.com/swim-go/swim/internal/effort"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/selector"
 	"github.com/swim-go/swim/wire"
 )
@@ -67,9 +67,9 @@ func (d *trapped) merge(context.Context, swim.Member, []swim.Member) error { d.a
 // Whichever callback ends its goroutine, as t.FailNow does, or panics: that is
 // counted and logged, its next call comes, and the node goes on.
 func TestNoCallbackIsTheLast(t *testing.T) {
-	effort.Long(t)
+	testenv.Long(t)
 	for how, end := range map[string]func(){"Goexit": runtime.Goexit, "panic": func() { panic("oh") }} {
-		for _, name := range effort.Sample([]string{
+		for _, name := range testenv.Sample([]string{
 			"Event", "Message", "Broadcast", "Missed", "Ping", "LocalState", "MergeState", "Discover", "Admit", "Merge", "Logger",
 		}) {
 			t.Run(name+"/"+how, func(t *testing.T) {
@@ -248,7 +248,7 @@ func TestLayersMayEndTheirGoroutines(t *testing.T) {
 
 // The protocol cannot go on after that, and the node says why it has ended.
 func TestProtocolThatALayerEnds(t *testing.T) {
-	effort.Long(t)
+	testenv.Long(t)
 	var joined atomic.Bool
 	for name, layer := range map[string]func(*swim.Config){
 		"Selector in the loop":   func(c *swim.Config) { c.Selector = &endingSelector{next: trap{end: runtime.Goexit}} },

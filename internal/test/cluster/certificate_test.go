@@ -10,12 +10,12 @@ import (
 	"time"
 
 	"github.com/swim-go/swim"
-	"github.com/swim-go/swim/internal/effort"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/transport"
 )
 
 func TestExpiredCertificateIsLogged(t *testing.T) {
-	effort.Slow(t)
+	testenv.Slow(t)
 	t.Parallel()
 	ca, logA, logB := newAuthority(t), new(lines), new(lines)
 	brief := func(c *transport.TLSConfig) { c.MaxAge = 200 * time.Millisecond }

@@ -13,7 +13,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/swim-go/swim"
-	"github.com/swim-go/swim/internal/effort"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/transport"
 )
 
@@ -66,7 +66,7 @@ func noLeaks(t *testing.T) {
 }
 
 func TestNothingLeaks(t *testing.T) {
-	effort.Long(t)
+	testenv.Long(t)
 	noLeaks(t)
 	first := start(t, swim.Config{Name: "first"})
 	for range 100 {

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim"
-	"github.com/swim-go/swim/internal/repeatable"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/transport"
 )
 
@@ -22,7 +22,7 @@ type network struct {
 // bubble runs a test in virtual time.
 func bubble(t *testing.T, test func(t *testing.T, n network)) {
 	t.Helper()
-	repeatable.Test(t, func(t *testing.T) {
+	testenv.Virtual(t, func(t *testing.T) {
 		net := transport.NewMemoryNetwork(1)
 		net.SetFaults(transport.Faults{MinDelay: 200 * time.Microsecond, MaxDelay: time.Millisecond})
 		test(t, network{t, net})

@@ -7,7 +7,7 @@ import (
 
 	"github.com/swim-go/swim"
 	"github.com/swim-go/swim/codec"
-	"github.com/swim-go/swim/internal/effort"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/wire"
 )
 
@@ -39,7 +39,7 @@ func compressing(c swim.Compression) func(*swim.Config) {
 // Nodes read messages of all settings. The bubbles share the pools of the
 // compressors, too: buffers made in one work in the next.
 func TestCompressionMixes(t *testing.T) {
-	effort.Long(t)
+	testenv.Long(t)
 	sent := make(map[swim.Compression]uint64)
 	all := []swim.Compression{0, swim.CompressStreams, swim.CompressAll, swim.CompressNone}
 	for i, c := range all {

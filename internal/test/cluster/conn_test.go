@@ -14,7 +14,7 @@ import (
 
 	"github.com/swim-go/swim"
 	"github.com/swim-go/swim/codec"
-	"github.com/swim-go/swim/internal/effort"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/swimtest"
 	"github.com/swim-go/swim/transport"
 	"github.com/swim-go/swim/wire"
@@ -160,7 +160,7 @@ func TestAnyStreamWorks(t *testing.T) {
 // If Close never returns, a node stops opening streams. Its memory is bounded,
 // and no member fails.
 func TestStreamsThatWaitInCloseAreBounded(t *testing.T) {
-	effort.Slow(t)
+	testenv.Slow(t)
 	bubble(t, func(t *testing.T, _ network) {
 		var waiting atomic.Int64
 		release := make(chan struct{})

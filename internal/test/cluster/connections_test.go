@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim"
-	"github.com/swim-go/swim/internal/effort"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/transport"
 )
 
@@ -81,7 +81,7 @@ func (a *authority) listen(name string, configure ...func(*transport.TLSConfig))
 // Five nodes do all there is to do over connections alone: join, learn of
 // changes, lose one, and see one leave.
 func TestNodesOverConnections(t *testing.T) {
-	effort.Slow(t)
+	testenv.Slow(t)
 	t.Parallel() // it waits most of the time
 	for name, listen := range map[string]func(t *testing.T) func(name string, c *swim.Config){
 		"TCP": func(t *testing.T) func(string, *swim.Config) {

@@ -10,14 +10,14 @@ import (
 	"time"
 
 	"github.com/swim-go/swim"
-	"github.com/swim-go/swim/internal/effort"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/transport"
 )
 
 // Most addresses of a long list are silent, and the live ones are last. They are
 // found within seconds, in each way to give seeds.
 func TestStaleSeeds(t *testing.T) {
-	effort.Long(t)
+	testenv.Long(t)
 	packetsOnly := func(c *swim.Config) { c.Transport = struct{ swim.Transport }{c.Transport} }
 	streams := func(*swim.Config) {}
 	for _, test := range []struct {
@@ -35,7 +35,7 @@ func TestStaleSeeds(t *testing.T) {
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			if test.silent > 1000 {
-				effort.Exhaustive(t)
+				testenv.Exhaustive(t)
 			}
 			bubble(t, func(t *testing.T, n network) {
 				seeds := make([]string, test.silent)
@@ -72,7 +72,7 @@ func TestStaleSeeds(t *testing.T) {
 // Seeds that are members by then need not exchange their lists with a new node,
 // and those of another part of the cluster do.
 func TestFurtherSeedsAreContactedIfUnknown(t *testing.T) {
-	effort.Slow(t)
+	testenv.Slow(t)
 	bubble(t, func(t *testing.T, n network) {
 		var names []string
 		for i := range 100 {

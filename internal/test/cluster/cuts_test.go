@@ -9,8 +9,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim"
-	"github.com/swim-go/swim/internal/effort"
-	"github.com/swim-go/swim/internal/repeatable"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/swimtest"
 	"github.com/swim-go/swim/transport"
 )
@@ -25,10 +24,10 @@ type cutCluster struct {
 
 // withCuts runs a story with several seeds.
 func withCuts(t *testing.T, size, runs int, story func(*testing.T, *cutCluster)) {
-	effort.Long(t)
-	for run := range effort.Rounds(min(runs, 2), runs) {
+	testenv.Long(t)
+	for run := range testenv.Rounds(min(runs, 2), runs) {
 		t.Run(fmt.Sprint(size, " members, run ", run), func(t *testing.T) {
-			repeatable.Test(t, func(t *testing.T) {
+			testenv.Virtual(t, func(t *testing.T) {
 				c := &cutCluster{events: make(map[int][]swim.Event)}
 				c.Cluster = swimtest.NewCluster(t, size, c.configure)
 				c.Network.SetFaults(transport.Faults{MinDelay: 200 * time.Microsecond, MaxDelay: 600 * time.Microsecond})
@@ -78,7 +77,7 @@ func wantNoMajority(t *testing.T, d time.Duration, size int, nodes ...*swim.Node
 }
 
 func TestMuteNodeLosesMajority(t *testing.T) {
-	for _, size := range effort.Sample([]int{5, 9, 32}) {
+	for _, size := range testenv.Sample([]int{5, 9, 32}) {
 		withCuts(t, size, 3, func(t *testing.T, c *cutCluster) {
 			c.Network.Cut(nodeNames(0, 1), nodeNames(1, size))
 			time.Sleep(10 * time.Second)

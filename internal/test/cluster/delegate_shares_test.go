@@ -7,13 +7,13 @@ import (
 	"time"
 
 	"github.com/swim-go/swim"
-	"github.com/swim-go/swim/internal/effort"
+	"github.com/swim-go/swim/internal/test/testenv"
 )
 
 // One member sends faster than the Delegate takes its payloads. Those of
 // another member, and of the node itself, are queued all the same.
 func TestNoSenderFillsTheQueuesOfTheDelegate(t *testing.T) {
-	effort.Slow(t)
+	testenv.Slow(t)
 	for name, flood := range map[string]struct{ count, size int }{"many": {5000, 1}, "large": {40, 512 << 10}} {
 		t.Run(name, func(t *testing.T) {
 			bubble(t, func(t *testing.T, n network) {

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim"
-	"github.com/swim-go/swim/internal/effort"
+	"github.com/swim-go/swim/internal/test/testenv"
 )
 
 // laggard is a Delegate with one slow kind of callbacks. It notes when each
@@ -42,7 +42,7 @@ func (l *laggard) NotifyPing(swim.Member, time.Duration, []byte) { l.called("pin
 
 // Each kind arrives faster than the slow one is told. The others still keep up.
 func TestNoKindOfCallbackStarvesAnother(t *testing.T) {
-	effort.Slow(t)
+	testenv.Slow(t)
 	kinds := []string{"event", "message", "broadcast", "ping"}
 	for _, slow := range kinds {
 		t.Run(slow, func(t *testing.T) {

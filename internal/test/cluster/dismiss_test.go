@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim"
-	"github.com/swim-go/swim/internal/repeatable"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/swimtest"
 )
 
@@ -20,7 +20,7 @@ type dismissing struct {
 }
 
 func dismissIn(t *testing.T, size int, test func(c dismissing)) {
-	repeatable.Test(t, func(t *testing.T) {
+	testenv.Virtual(t, func(t *testing.T) {
 		c := dismissing{swimtest.NewCluster(t, size, nil), t}
 		time.Sleep(10 * time.Second)
 		test(c)

@@ -9,8 +9,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim"
-	"github.com/swim-go/swim/internal/effort"
-	"github.com/swim-go/swim/internal/repeatable"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/swimtest"
 )
 
@@ -100,9 +99,9 @@ func (c *gapCluster) wantQuiet(d time.Duration) {
 // the last process, which has received none of those broadcasts.
 func TestGapsAreToldAfterRestarts(t *testing.T) {
 	for _, restarts := range []int{1, 3} {
-		for _, away := range effort.Sample([]time.Duration{0, 25 * time.Second, 10 * time.Minute}) {
+		for _, away := range testenv.Sample([]time.Duration{0, 25 * time.Second, 10 * time.Minute}) {
 			t.Run(fmt.Sprint(restarts, " and ", away), func(t *testing.T) {
-				repeatable.Test(t, func(t *testing.T) {
+				testenv.Virtual(t, func(t *testing.T) {
 					c := newGapCluster(t, 3, 0)
 					c.Partition([]int{0, 1}, []int{2})
 					last := 1
@@ -130,7 +129,7 @@ func TestGapsAreToldAfterRestarts(t *testing.T) {
 // All members that had the broadcasts are replaced while node 2 is cut off, and
 // it has never met one of the senders.
 func TestGapsOutliveTheirWitnesses(t *testing.T) {
-	repeatable.Test(t, func(t *testing.T) {
+	testenv.Virtual(t, func(t *testing.T) {
 		c := newGapCluster(t, 3, 0)
 		c.Network.Partition([]string{"node-0", "node-1", "node-3", "node-4"}, []string{"node-2"})
 		c.Start(c.configure)
@@ -162,7 +161,7 @@ func TestGapsOutliveTheirWitnesses(t *testing.T) {
 // Members forget an ended process at different times, and must not tell each
 // other of it again.
 func TestEndedProcessesAreForgottenQuietly(t *testing.T) {
-	repeatable.Test(t, func(t *testing.T) {
+	testenv.Virtual(t, func(t *testing.T) {
 		c := newGapCluster(t, 3, 2*time.Minute)
 		from := c.say(1)
 		time.Sleep(5 * time.Minute)
@@ -179,10 +178,10 @@ func TestEndedProcessesAreForgottenQuietly(t *testing.T) {
 // Processes broadcast and restart on either side of changing partitions. Those
 // that live throughout account for all broadcasts.
 func TestGapsInRandomSchedules(t *testing.T) {
-	effort.Long(t)
-	for _, i := range effort.Seeds(5, 200) {
+	testenv.Long(t)
+	for _, i := range testenv.Seeds(5, 200) {
 		t.Run(fmt.Sprint(i), func(t *testing.T) {
-			repeatable.Test(t, func(t *testing.T) {
+			testenv.Virtual(t, func(t *testing.T) {
 				const steady = 3
 				rng := rand.New(rand.NewPCG(i, 0))
 				c := newGapCluster(t, steady+2, 0)
@@ -212,7 +211,7 @@ func TestGapsInRandomSchedules(t *testing.T) {
 // The member list has room for no other name, and one process follows another
 // while the broadcasts of the earlier ones are still kept.
 func TestRestartsInFullCluster(t *testing.T) {
-	repeatable.Test(t, func(t *testing.T) {
+	testenv.Virtual(t, func(t *testing.T) {
 		c := &gapCluster{t: t, members: 4, told: map[gapKey]int{}}
 		c.Cluster = swimtest.NewCluster(t, c.members, c.configure)
 		last, name := 3, ""

@@ -15,8 +15,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim"
-	"github.com/swim-go/swim/internal/effort"
-	"github.com/swim-go/swim/internal/repeatable"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/transport"
 )
 
@@ -65,7 +64,7 @@ type socketReader struct {
 }
 
 func shareSocket(n network, addr string, how split) *sharedSocket {
-	s := &sharedSocket{Memory: n.listen(addr), split: how, random: rand.New(rand.NewPCG(repeatable.Seed(n.T), 0))}
+	s := &sharedSocket{Memory: n.listen(addr), split: how, random: rand.New(rand.NewPCG(testenv.Seed(n.T), 0))}
 	n.Cleanup(func() { _ = s.Close() })
 	go func() {
 		for {
@@ -143,8 +142,8 @@ type handover struct {
 
 // eachHandover runs a test for each split, in clusters of 2 and of 5.
 func eachHandover(t *testing.T, test func(h handover)) {
-	for name, how := range effort.SampleByName("at random", splits) {
-		for _, peers := range effort.Sample([][]string{{"a"}, {"a", "b", "c", "d"}}) {
+	for name, how := range testenv.SampleByName("at random", splits) {
+		for _, peers := range testenv.Sample([][]string{{"a"}, {"a", "b", "c", "d"}}) {
 			t.Run(fmt.Sprintf("%s among %d", name, len(peers)+1), func(t *testing.T) {
 				bubble(t, func(t *testing.T, n network) {
 					test(handover{n, shareSocket(n, "web", how), n.cluster(peers...)})

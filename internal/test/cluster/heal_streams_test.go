@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim"
-	"github.com/swim-go/swim/internal/effort"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/transport"
 )
 
@@ -35,7 +35,7 @@ func (s slowRedial) DialStream(ctx context.Context, to string) (net.Conn, error)
 
 // A comparison loses two streams in a cut, and its packet comes after the end.
 func TestHealedCutBlocksNoStreams(t *testing.T) {
-	effort.Slow(t)
+	testenv.Slow(t)
 	bubble(t, func(t *testing.T, n network) {
 		var cut atomic.Bool
 		var nodes []*swim.Node

@@ -6,14 +6,14 @@ import (
 	"time"
 
 	"github.com/swim-go/swim"
-	"github.com/swim-go/swim/internal/effort"
+	"github.com/swim-go/swim/internal/test/testenv"
 )
 
 // Without seeds, the sides of a partition merge within a few intervals,
 // although most failed members are dead and one side is at other addresses by
 // then.
 func TestPartitionHealsAfterChurn(t *testing.T) {
-	effort.Slow(t)
+	testenv.Slow(t)
 	bubble(t, func(t *testing.T, n network) {
 		nodes := n.cluster("a", "b", "c", "d")
 		for i := range 150 {

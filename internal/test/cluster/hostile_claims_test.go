@@ -10,8 +10,8 @@ import (
 
 	"github.com/swim-go/swim"
 	"github.com/swim-go/swim/codec"
-	"github.com/swim-go/swim/internal/effort"
 	"github.com/swim-go/swim/internal/envelope"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/transport"
 	"github.com/swim-go/swim/wire"
 )
@@ -179,9 +179,9 @@ var claimRows = []claimRow{
 const siegeMembers = 64
 
 func TestLiesDoNotLast(t *testing.T) {
-	effort.Long(t)
-	for _, s := range effort.Sample(settings) {
-		for _, row := range effort.Sample(claimRows) {
+	testenv.Long(t)
+	for _, s := range testenv.Sample(settings) {
+		for _, row := range testenv.Sample(claimRows) {
 			t.Run(s.name+"/"+row.name, func(t *testing.T) {
 				bubble(t, func(t *testing.T, n network) { row.run(t, n, s) })
 			})

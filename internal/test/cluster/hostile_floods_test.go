@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim"
-	"github.com/swim-go/swim/internal/effort"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/wire"
 )
 
@@ -27,8 +27,8 @@ const (
 // can make it. `go run ./attack` in benchmarks does so for longer, to more
 // nodes, and kills one meanwhile.
 func TestFloodHarmsNobody(t *testing.T) {
-	effort.Slow(t)
-	for _, s := range settings[effort.Rounds(2, 0):] {
+	testenv.Slow(t)
+	for _, s := range settings[testenv.Rounds(2, 0):] {
 		t.Run(s.name, func(t *testing.T) {
 			g := s.layTo(t, func(*swim.Config) {})
 			probes := g.victim.Stats().Protocol.Answered
@@ -54,7 +54,7 @@ func TestFloodHarmsNobody(t *testing.T) {
 // send nothing, and are opened again when they are closed, do not keep others
 // out, and take no more than their slots.
 func TestSilentStreamsOverSockets(t *testing.T) {
-	effort.Slow(t)
+	testenv.Slow(t)
 	const held, places = 300, 16
 	const slots = 8 * places // for streams without a request
 	g := settings[1].layTo(t, func(c *swim.Config) { c.Limits.Streams = places })
@@ -117,7 +117,7 @@ func (g *siege) holdStreams(ctx context.Context) {
 
 // The harness of all these tests detects each kind of harm.
 func TestSiegeNotices(t *testing.T) {
-	effort.Long(t)
+	testenv.Long(t)
 	calm := settings[0]
 	for _, test := range []struct {
 		says string

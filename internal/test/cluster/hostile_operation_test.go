@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim"
-	"github.com/swim-go/swim/internal/effort"
+	"github.com/swim-go/swim/internal/test/testenv"
 )
 
 // Faults without an attacker, and their tests:
@@ -33,7 +33,7 @@ import (
 // Half of the cluster is restarted at once, as by a hasty deployment: no other
 // member is suspected, all old processes are over, and all new ones are known.
 func TestHalfOfTheClusterRestarts(t *testing.T) {
-	effort.Long(t)
+	testenv.Long(t)
 	bubble(t, func(t *testing.T, n network) {
 		const members = 16
 		sealed := settings[2].configure

@@ -13,10 +13,9 @@ import (
 	"github.com/klauspost/compress/zstd"
 
 	"github.com/swim-go/swim"
-	"github.com/swim-go/swim/internal/effort"
 	"github.com/swim-go/swim/internal/envelope"
 	"github.com/swim-go/swim/internal/protocol"
-	"github.com/swim-go/swim/internal/repeatable"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/wire"
 )
 
@@ -42,12 +41,12 @@ const unopened = "Unopened|UnknownKey|Forged|Replayed|ClockSkew"
 // recorded packets in TestReplayedPacketsChangeNothing, and floods in
 // TestFloodHarmsNobody.
 func TestHostilePackets(t *testing.T) {
-	effort.Long(t)
+	testenv.Long(t)
 	bombs() // are not made while it is measured
-	for _, s := range effort.Sample(settings[effort.Rounds(1, 0):]) {
+	for _, s := range testenv.Sample(settings[testenv.Rounds(1, 0):]) {
 		t.Run(s.name, func(t *testing.T) {
 			g := s.layTo(t, unlimited)
-			for _, row := range slices.Concat(effort.Sample(envelopeRows), effort.Sample(payloadRows), effort.Sample(messageRows)) {
+			for _, row := range slices.Concat(testenv.Sample(envelopeRows), testenv.Sample(payloadRows), testenv.Sample(messageRows)) {
 				g.packets(row)
 			}
 			g.well()
@@ -63,7 +62,7 @@ func unlimited(c *swim.Config) {
 // packets runs one row.
 func (g *siege) packets(row packetRow) {
 	g.within(row.name, func() {
-		seed := repeatable.Seed(g.T)
+		seed := testenv.Seed(g.T)
 		moved := row.moved
 		if g.outside && !row.envelope {
 			moved = []string{unopened}

@@ -11,9 +11,9 @@ import (
 	"time"
 
 	"github.com/swim-go/swim"
-	"github.com/swim-go/swim/internal/effort"
 	"github.com/swim-go/swim/internal/envelope"
 	"github.com/swim-go/swim/internal/protocol"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/wire"
 )
 
@@ -37,15 +37,15 @@ const siegeStreams = 16
 // and TestSilentStreamsOverSockets; too many of them in
 // TestStreamsAboveTheRateAreShed.
 func TestHostileStreams(t *testing.T) {
-	effort.Long(t)
+	testenv.Long(t)
 	bombs()
-	for _, s := range effort.Sample(settings[effort.Rounds(1, 0):]) {
+	for _, s := range testenv.Sample(settings[testenv.Rounds(1, 0):]) {
 		t.Run(s.name, func(t *testing.T) {
 			g := s.layTo(t, func(c *swim.Config) {
 				unlimited(c)
 				c.Limits.Streams, c.Limits.StreamTimeout = siegeStreams, 400*time.Millisecond
 			})
-			for _, row := range effort.Sample(streamRows) {
+			for _, row := range testenv.Sample(streamRows) {
 				g.within(row.name, func() {
 					moved := row.moved
 					if g.outside && !row.framed {

@@ -9,10 +9,9 @@ import (
 
 	"github.com/swim-go/swim"
 	"github.com/swim-go/swim/codec"
-	"github.com/swim-go/swim/internal/effort"
 	"github.com/swim-go/swim/internal/envelope"
 	"github.com/swim-go/swim/internal/protocol"
-	"github.com/swim-go/swim/internal/repeatable"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/transport"
 	"github.com/swim-go/swim/wire"
 )
@@ -73,7 +72,7 @@ func enclose(t *testing.T, cluster string, message []byte) []byte {
 
 // Bad packets raise the right counter, by one, and nothing else happens.
 func TestBadPacketsAreCountedAndNothingElse(t *testing.T) {
-	effort.Long(t)
+	testenv.Long(t)
 	bubble(t, func(t *testing.T, n network) {
 		a := n.start("a", func(c *swim.Config) { c.Cluster = "prod" })
 		evil := n.attacker(a)
@@ -113,7 +112,7 @@ func TestBadPacketsAreCountedAndNothingElse(t *testing.T) {
 			}
 			check("flipped", bad, want)
 		}
-		rng := rand.New(rand.NewPCG(repeatable.Seed(t), 0))
+		rng := rand.New(rand.NewPCG(testenv.Seed(t), 0))
 		for range 1000 {
 			noise := make([]byte, rng.IntN(1400))
 			for i := range noise {

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim"
-	"github.com/swim-go/swim/internal/effort"
+	"github.com/swim-go/swim/internal/test/testenv"
 )
 
 // One seed that accepts a node is enough. To name the node itself does no harm.
@@ -193,12 +193,12 @@ func TestClustersOfDifferentNamesNeverMerge(t *testing.T) {
 }
 
 func TestJoinSaysWhatToDo(t *testing.T) {
-	effort.Long(t)
+	testenv.Long(t)
 	t.Parallel() // it waits most of the time
 	node := start(t, swim.Config{})
 	_, port, _ := net.SplitHostPort(node.Local().Addr)
 	other := start(t, swim.Config{Cluster: "other"})
-	for seed, says := range effort.SampleByName("127.0.0.1:1", map[string]string{
+	for seed, says := range testenv.SampleByName("127.0.0.1:1", map[string]string{
 		"127.0.0.1:1":           "check that a node runs there",
 		"no such host":          `"no such host"`,
 		"127.0.0.1:99999":       "99999",

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim"
-	"github.com/swim-go/swim/internal/effort"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/transport"
 )
 
@@ -215,13 +215,13 @@ func TestLeaveWithAContextThatIsOver(t *testing.T) {
 // All members of a cluster are stopped at once, and each process exits as soon
 // as its Leave has returned. None waits for others that have exited.
 func TestAllLeaveAtOnce(t *testing.T) {
-	effort.Long(t)
+	testenv.Long(t)
 	for name, damage := range map[string]func(n network){
 		"sound":           func(network) {},
 		"lossy":           func(n network) { n.SetFaults(transport.Faults{Loss: 0.2}) },
 		"packets blocked": func(n network) { n.SetFaults(transport.Faults{Loss: 1}) },
 	} {
-		for _, size := range effort.Sample([]int{2, 3, 10, 30}) {
+		for _, size := range testenv.Sample([]int{2, 3, 10, 30}) {
 			t.Run(fmt.Sprint(name, " ", size), func(t *testing.T) {
 				bubble(t, func(t *testing.T, n network) {
 					names := make([]string, size)
@@ -249,7 +249,7 @@ func TestAllLeaveAtOnce(t *testing.T) {
 
 // Members whose ports refuse connections need not be told. Silent ones may run.
 func TestLeaveAfterOthersWent(t *testing.T) {
-	effort.Slow(t)
+	testenv.Slow(t)
 	for _, size := range []int{2, 3, 10, 50} {
 		for _, silent := range []int{0, 1, size - 1} {
 			bubble(t, func(t *testing.T, n network) {

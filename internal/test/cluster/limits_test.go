@@ -10,7 +10,7 @@ import (
 
 	"github.com/swim-go/swim"
 	"github.com/swim-go/swim/internal/protocol"
-	"github.com/swim-go/swim/internal/repeatable"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/security"
 	"github.com/swim-go/swim/wire"
 )
@@ -46,7 +46,7 @@ func (c *cable) pour(packet []byte, n int) (answered int) {
 // Unknown sources use up their own rate, and each member its own.
 func TestPacketsAboveTheRateAreShed(t *testing.T) {
 	for _, sealer := range []swim.Sealer{nil, reversingSealer{}} {
-		repeatable.Test(t, func(t *testing.T) {
+		testenv.Virtual(t, func(t *testing.T) {
 			c := newCable(t, sealer, narrow)
 			ping := c.ping(t, 0)
 			if got := c.pour(ping, 100); got != 12 {
@@ -70,7 +70,7 @@ func TestPacketsAboveTheRateAreShed(t *testing.T) {
 // Packets with a member's forged address cannot use up its rate, if the node
 // can tell them apart.
 func TestForgedPacketsLeaveAMemberItsRate(t *testing.T) {
-	repeatable.Test(t, func(t *testing.T) {
+	testenv.Virtual(t, func(t *testing.T) {
 		ring := security.NewKeyring(security.GenerateKey())
 		c := newCable(t, security.NewHMAC(ring), narrow)
 		c.sealer = security.NewHMAC(ring)
@@ -95,7 +95,7 @@ func TestForgedPacketsLeaveAMemberItsRate(t *testing.T) {
 
 // Asked for its credentials' sake, a stranger's claims are as many packets.
 func TestClaimsOfStrangersCountWithAnAdmission(t *testing.T) {
-	repeatable.Test(t, func(t *testing.T) {
+	testenv.Virtual(t, func(t *testing.T) {
 		asked := 0
 		c := newCable(t, nil, narrow, func(c *swim.Config) {
 			c.Admit = func(m swim.Member, _ string) error {
@@ -121,11 +121,11 @@ func TestClaimsOfStrangersCountWithAnAdmission(t *testing.T) {
 // Responses to unknown sources leave room for packets to members, and above all
 // for the node's own probes.
 func TestAnswersToStrangersLeaveRoom(t *testing.T) {
-	repeatable.Test(t, func(t *testing.T) {
+	testenv.Virtual(t, func(t *testing.T) {
 		c := newCable(t, nil)
 		packet := c.ping(t, 0)
 		const forUnknown, flood = 512, 1024 + 100 // half of the outbox, and more than all of it
-		for i := range flood { // nobody takes the answers
+		for i := range flood {                    // nobody takes the answers
 			c.in <- packet
 			if i == 0 {
 				synctest.Wait() // until the writer has it
@@ -152,7 +152,7 @@ func TestAnswersToStrangersLeaveRoom(t *testing.T) {
 // Updates from members take a bounded part of the loop's time too, and the rest
 // of their packets is processed.
 func TestNewsIsBoundedWithAnAdmission(t *testing.T) {
-	repeatable.Test(t, func(t *testing.T) {
+	testenv.Virtual(t, func(t *testing.T) {
 		asked := 0
 		c := newCable(t, nil, func(c *swim.Config) {
 			c.Limits.SourceRate = 3
@@ -179,7 +179,7 @@ func TestNewsIsBoundedWithAnAdmission(t *testing.T) {
 
 // Packets from unknown sources do not fill the log.
 func TestStrangersLogIsBounded(t *testing.T) {
-	repeatable.Test(t, func(t *testing.T) {
+	testenv.Virtual(t, func(t *testing.T) {
 		var lines lineCounter
 		c := newCable(t, nil, func(c *swim.Config) { c.Logger = hclog.New(&hclog.LoggerOptions{Output: &lines}) })
 		synctest.Wait() // for the records of Start

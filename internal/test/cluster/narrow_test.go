@@ -12,8 +12,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim"
-	"github.com/swim-go/swim/internal/effort"
-	"github.com/swim-go/swim/internal/repeatable"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/query"
 	"github.com/swim-go/swim/swimtest"
 	"github.com/swim-go/swim/transport"
@@ -139,8 +138,8 @@ func incompressible(bytes int) []byte {
 
 // onNarrowPaths runs a test on several kinds of narrow networks.
 func onNarrowPaths(t *testing.T, streams bool, test func(*testing.T, *narrowCluster)) {
-	effort.Long(t)
-	for _, way := range effort.Sample([]struct {
+	testenv.Long(t)
+	for _, way := range testenv.Sample([]struct {
 		name   string
 		size   int
 		narrow func(from, to string) bool
@@ -150,9 +149,9 @@ func onNarrowPaths(t *testing.T, streams bool, test func(*testing.T, *narrowClus
 		{"to one", 4, func(_, to string) bool { return to == "node-1" }},
 		{"only pair", 2, func(from, _ string) bool { return from == "node-0" }},
 	}) {
-		for _, limit := range effort.Sample([]int{900, 1252, 1200, 548}) {
+		for _, limit := range testenv.Sample([]int{900, 1252, 1200, 548}) {
 			t.Run(fmt.Sprint(way.name, " ", limit), func(t *testing.T) {
-				repeatable.Test(t, func(t *testing.T) {
+				testenv.Virtual(t, func(t *testing.T) {
 					test(t, newNarrowCluster(t, way.size, streams, func(bytes int, from, to string) bool { return bytes > limit && way.narrow(from, to) }))
 				})
 			})
@@ -223,8 +222,8 @@ func TestMessagesAndQueriesPassNarrowPaths(t *testing.T) {
 
 // The burst is over before the narrow path is found.
 func TestBurstPassesNarrowNetwork(t *testing.T) {
-	effort.Slow(t)
-	repeatable.Test(t, func(t *testing.T) {
+	testenv.Slow(t)
+	testenv.Virtual(t, func(t *testing.T) {
 		c := newNarrowCluster(t, 16, true, func(bytes int, _, _ string) bool { return bytes > 548 })
 		c.broadcast(1000, 100, 100, 100, 800)
 		time.Sleep(20 * time.Second)
@@ -272,7 +271,7 @@ func TestNarrowPathsWithoutStreams(t *testing.T) {
 
 // Random loss is no narrow path, and the checks end with the long packets.
 func TestLossIsNoNarrowPath(t *testing.T) {
-	repeatable.Test(t, func(t *testing.T) {
+	testenv.Virtual(t, func(t *testing.T) {
 		var lossy atomic.Bool
 		var long atomic.Int64
 		c := newNarrowCluster(t, 3, true, func(bytes int, _, _ string) bool {

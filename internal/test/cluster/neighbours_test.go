@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim"
-	"github.com/swim-go/swim/internal/effort"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/selector"
 	"github.com/swim-go/swim/swimtest"
 	"github.com/swim-go/swim/transport"
@@ -59,7 +59,7 @@ func probeGaps(t *testing.T, size int, newSelector func() swim.MemberSelector) (
 }
 
 func TestOwnSelectorCanHaveNeighbours(t *testing.T) {
-	effort.Slow(t)
+	testenv.Slow(t)
 	const size, others = 12, 11
 	for name, test := range map[string]struct {
 		selector   func() swim.MemberSelector

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim"
-	"github.com/swim-go/swim/internal/effort"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/transport"
 )
 
@@ -51,7 +51,7 @@ func (f *faulty) ReadPacket(p []byte) (int, string, error) {
 
 // A node that cannot send suspects no other member.
 func TestUnsentProbesAccuseNobody(t *testing.T) {
-	effort.Long(t)
+	testenv.Long(t)
 	for name, blocks := range map[string]chan struct{}{"writing fails": nil, "writing blocks": make(chan struct{})} {
 		t.Run(name, func(t *testing.T) {
 			bubble(t, func(t *testing.T, n network) {
@@ -172,7 +172,7 @@ func TestStatsCountTraffic(t *testing.T) {
 
 // Lost packets cause no false failures, and news arrives all the same.
 func TestLossyNetworkRaisesNoFalseAlarm(t *testing.T) {
-	effort.Long(t)
+	testenv.Long(t)
 	bubble(t, func(t *testing.T, n network) {
 		names := []string{"a", "b", "c", "d", "e", "f", "g", "h"}
 		nodes := n.cluster(names...)

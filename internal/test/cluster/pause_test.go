@@ -14,8 +14,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim"
-	"github.com/swim-go/swim/internal/effort"
-	"github.com/swim-go/swim/internal/repeatable"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/swimtest"
 	"github.com/swim-go/swim/transport"
 )
@@ -173,9 +172,9 @@ var pauseSetups = map[string]pauseSetup{
 }
 
 func TestPausesFailNoMember(t *testing.T) {
-	for name, s := range effort.SampleByName("8", pauseSetups) {
+	for name, s := range testenv.SampleByName("8", pauseSetups) {
 		t.Run(name, func(t *testing.T) {
-			repeatable.Test(t, func(t *testing.T) {
+			testenv.Virtual(t, func(t *testing.T) {
 				c := s.start(t)
 				for _, seconds := range []time.Duration{5, 1, 3, 5, 4, 2, 5} {
 					c.pauseSome(1+c.random.IntN(min(s.size-1, 4)), seconds*time.Second)
@@ -188,7 +187,7 @@ func TestPausesFailNoMember(t *testing.T) {
 // A node that hears no other one waits for the grace too, however short its
 // periods are.
 func TestPauseOfTheOnlyPeer(t *testing.T) {
-	repeatable.Test(t, func(t *testing.T) {
+	testenv.Virtual(t, func(t *testing.T) {
 		timing := swim.Fast()
 		timing.PauseGrace = 20 * time.Second
 		c := pauseSetup{size: 2, timing: timing}.start(t)
@@ -200,7 +199,7 @@ func TestPauseOfTheOnlyPeer(t *testing.T) {
 }
 
 func TestFastKnowsAVanishedHost(t *testing.T) {
-	repeatable.Test(t, func(t *testing.T) {
+	testenv.Virtual(t, func(t *testing.T) {
 		c := pauseSetup{size: 32, loss: 0.01, timing: swim.Fast()}.start(t)
 		if took := c.known(func() { c.Vanish(0) }, reasonSilent); took > time.Second {
 			t.Errorf("known after %v", took)
@@ -211,7 +210,7 @@ func TestFastKnowsAVanishedHost(t *testing.T) {
 func TestReasonsOfFailures(t *testing.T) {
 	for _, size := range []int{5, 32} {
 		t.Run(fmt.Sprint(size), func(t *testing.T) {
-			repeatable.Test(t, func(t *testing.T) {
+			testenv.Virtual(t, func(t *testing.T) {
 				c := pauseSetup{size: size, loss: 0.01}.start(t)
 				if took := c.known(func() { c.Kill(0) }, reasonEnded); took > time.Second {
 					t.Errorf("a crash is known after %v", took)
@@ -256,7 +255,7 @@ func TestProxyGivesNoGrace(t *testing.T) {
 		"holds":              {true, func(net.Conn) {}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			repeatable.Test(t, func(t *testing.T) {
+			testenv.Virtual(t, func(t *testing.T) {
 				c := pauseSetup{size: 8, timing: swim.Timing{DisableCrashDetection: !proxy.watches}}.start(t)
 				took := c.known(func() { c.Kill(0); c.proxyFor(0, proxy.serve) }, reasonEnded, reasonSilent)
 				if took > 5*time.Second {

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim"
-	"github.com/swim-go/swim/internal/effort"
+	"github.com/swim-go/swim/internal/test/testenv"
 )
 
 // A node without other seeds is ready, and one with a silent seed is not.
@@ -106,7 +106,7 @@ func TestReadyWaitsForMoreThanItsSeed(t *testing.T) {
 // If all nodes of a cluster are started at once, each that is ready has the
 // view of others, and when all are ready all see all.
 func TestReadyInAJoinStorm(t *testing.T) {
-	effort.Long(t)
+	testenv.Long(t)
 	bubble(t, func(t *testing.T, n network) {
 		const count = 48
 		start := time.Now()

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim"
-	"github.com/swim-go/swim/internal/effort"
+	"github.com/swim-go/swim/internal/test/testenv"
 )
 
 // registry is a Config.Discover with a changing result, like that of a DNS
@@ -41,7 +41,7 @@ func unhurried(c *swim.Config) {
 
 // day is the time that nodes are apart: long enough to forget each other, and a
 // whole day with all repetitions.
-var day = time.Duration(effort.Rounds(4, 24)) * time.Hour
+var day = time.Duration(testenv.Rounds(4, 24)) * time.Hour
 
 // rejoinLimit is how long parts may take to be one again.
 const rejoinLimit = time.Minute
@@ -49,7 +49,7 @@ const rejoinLimit = time.Minute
 // A node that was cut off for a day, and was forgotten by the others, comes
 // back by itself.
 func TestAloneForADay(t *testing.T) {
-	effort.Exhaustive(t)
+	testenv.Exhaustive(t)
 	for _, moved := range []bool{false, true} {
 		bubble(t, func(t *testing.T, n network) {
 			seeds := new(registry)
@@ -101,7 +101,7 @@ func TestAloneForADay(t *testing.T) {
 // Two halves that were apart for a day have forgotten each other. Where they
 // began they meet again.
 func TestHalvesApartForADay(t *testing.T) {
-	effort.Exhaustive(t)
+	testenv.Exhaustive(t)
 	bubble(t, func(t *testing.T, n network) {
 		var nodes []*swim.Node
 		names := []string{"a", "b", "c", "d", "e", "f"}

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim"
-	"github.com/swim-go/swim/internal/effort"
+	"github.com/swim-go/swim/internal/test/testenv"
 )
 
 // seeded gives a node seeds.
@@ -81,7 +81,7 @@ func TestLookingBacksOff(t *testing.T) {
 // costs a call of Discover for a few members of the cluster in each interval,
 // in a cluster of any size.
 func TestQuietClusterIsNotAsked(t *testing.T) {
-	effort.Slow(t)
+	testenv.Slow(t)
 	bubble(t, func(t *testing.T, n network) {
 		var calls atomic.Int64
 		provider := discovering(func(context.Context) ([]string, error) {
@@ -198,7 +198,7 @@ func TestCloseDoesNotWaitForTheSeedProvider(t *testing.T) {
 
 // A negative interval ends the search when another member is known.
 func TestLookingEndsWithTheFirstMember(t *testing.T) {
-	effort.Long(t)
+	testenv.Long(t)
 	bubble(t, func(t *testing.T, n network) {
 		var calls atomic.Int64
 		b := n.start("b", func(c *swim.Config) {

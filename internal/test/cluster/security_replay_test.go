@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim"
-	"github.com/swim-go/swim/internal/effort"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/security"
 	"github.com/swim-go/swim/transport"
 )
@@ -159,7 +159,7 @@ func (o *overheard) refused() (all uint64) {
 // at once, not an hour later, not after its key was retired. Even the responses
 // to its streams cannot be had a second time.
 func TestReplayedPacketsChangeNothing(t *testing.T) {
-	effort.Long(t)
+	testenv.Long(t)
 	bubble(t, func(t *testing.T, n network) {
 		o := overhear(n)
 		all, streams := o.tape.heard()
@@ -196,7 +196,7 @@ func TestReplayedPacketsChangeNothing(t *testing.T) {
 // process. Packets that are older than the maximum clock skew do not open, not
 // even after their sender has introduced itself.
 func TestReplayToARestartedNode(t *testing.T) {
-	effort.Long(t)
+	testenv.Long(t)
 	for _, test := range []struct {
 		name  string
 		later time.Duration

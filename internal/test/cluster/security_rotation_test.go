@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim"
-	"github.com/swim-go/swim/internal/effort"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/security"
 )
 
@@ -17,7 +17,7 @@ import (
 // absent, comes back with the old key alone, and catches up. No packet among
 // the others is lost, and none of them is suspected.
 func TestRotationUnderLoad(t *testing.T) {
-	effort.Long(t)
+	testenv.Long(t)
 	bubble(t, func(t *testing.T, n network) {
 		r := newRotation(n)
 		n.Isolate("e")

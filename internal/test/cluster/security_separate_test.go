@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim"
-	"github.com/swim-go/swim/internal/effort"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/security"
 )
 
@@ -18,7 +18,7 @@ import (
 // differ, or their keys. If neither did, they would merge, or the wiring would
 // be none.
 func TestSeparateClustersStaySeparate(t *testing.T) {
-	effort.Long(t)
+	testenv.Long(t)
 	for _, test := range []struct {
 		name   string
 		names  [2]string

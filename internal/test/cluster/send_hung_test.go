@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim"
-	"github.com/swim-go/swim/internal/effort"
+	"github.com/swim-go/swim/internal/test/testenv"
 )
 
 // hungPort is a transport on which streams to some members hang: they are
@@ -38,7 +38,7 @@ func (h hungPort) DialStream(ctx context.Context, to string) (net.Conn, error) {
 // Members whose ports hang delay no message to the others. If there are more of
 // them than streams for messages, each has a second before it gives way.
 func TestHungMembersDelayNoOther(t *testing.T) {
-	effort.Slow(t)
+	testenv.Slow(t)
 	for _, opens := range []bool{true, false} {
 		for hung, most := range map[int]time.Duration{1: 20 * time.Millisecond, 3: 20 * time.Millisecond, 40: 5 * time.Second} {
 			t.Run(fmt.Sprintf("%d hung, opens %v", hung, opens), func(t *testing.T) {

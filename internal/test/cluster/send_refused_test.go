@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim"
-	"github.com/swim-go/swim/internal/effort"
+	"github.com/swim-go/swim/internal/test/testenv"
 )
 
 type (
@@ -75,7 +75,7 @@ func TestSendToWhoTakesNoMessages(t *testing.T) {
 
 // The error of a message that does not arrive names the cause.
 func TestSendNamesTheCause(t *testing.T) {
-	effort.Long(t)
+	testenv.Long(t)
 	for _, test := range []struct {
 		name   string
 		bytes  int

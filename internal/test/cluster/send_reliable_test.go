@@ -14,8 +14,8 @@ import (
 
 	"github.com/swim-go/swim"
 	"github.com/swim-go/swim/codec"
-	"github.com/swim-go/swim/internal/effort"
 	"github.com/swim-go/swim/internal/protocol"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/transport"
 	"github.com/swim-go/swim/wire"
 )
@@ -144,7 +144,7 @@ func TestSendReliableToABlockedDelegate(t *testing.T) {
 
 // The member gets it once, however often it was sent.
 func TestSendReliableOnceUnderLoad(t *testing.T) {
-	effort.Long(t)
+	testenv.Long(t)
 	bubble(t, func(t *testing.T, n network) {
 		var mu sync.Mutex
 		times := 0

@@ -16,8 +16,8 @@ import (
 
 	"github.com/swim-go/swim"
 	"github.com/swim-go/swim/codec"
-	"github.com/swim-go/swim/internal/effort"
 	"github.com/swim-go/swim/internal/protocol"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/wire"
 )
 
@@ -25,8 +25,8 @@ import (
 // as they are closed. A node that joins meanwhile has its turn, and they have
 // no more than their slots.
 func TestSilentStreamsKeepNobodyOut(t *testing.T) {
-	effort.Long(t)
-	for name, interval := range effort.SampleByName("silent", map[string]time.Duration{"silent": time.Hour, "trickle": time.Second}) {
+	testenv.Long(t)
+	for name, interval := range testenv.SampleByName("silent", map[string]time.Duration{"silent": time.Hour, "trickle": time.Second}) {
 		t.Run(name, func(t *testing.T) {
 			bubble(t, func(t *testing.T, n network) {
 				a := n.start("a")
@@ -174,7 +174,7 @@ func TestFewStreamsAreDecodedAtATime(t *testing.T) {
 
 // Many nodes that start on one host at once are no flood.
 func TestJoinStormIsNoFlood(t *testing.T) {
-	effort.Slow(t)
+	testenv.Slow(t)
 	bubble(t, func(t *testing.T, n network) {
 		const joiners = 128
 		start := func(i int) *swim.Node {
@@ -208,7 +208,7 @@ func TestJoinStormIsNoFlood(t *testing.T) {
 // If more nodes join at once than their seed admits, it says so, and they try
 // again by themselves, with Join and with Config.Seeds.
 func TestBusySeedIsContactedAgain(t *testing.T) {
-	effort.Long(t)
+	testenv.Long(t)
 	bubble(t, func(t *testing.T, n network) {
 		const joiners = 40
 		seed := n.start("10.0.0.2:1", func(c *swim.Config) { c.Limits.StreamRate = 5 })
@@ -263,7 +263,7 @@ func TestJoinNamesABusySeed(t *testing.T) {
 // The member list of a large cluster fits into the budget for bytes that are not
 // opened yet, also if several nodes join at the same time.
 func TestManyJoinALargeCluster(t *testing.T) {
-	effort.Exhaustive(t)
+	testenv.Exhaustive(t)
 	bubble(t, func(t *testing.T, n network) {
 		const members, joiners = 10_000, 12
 		seed := n.start("a")

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim"
-	"github.com/swim-go/swim/internal/effort"
+	"github.com/swim-go/swim/internal/test/testenv"
 )
 
 // patience bounds each wait in real time. No test takes that long unless it
@@ -73,7 +73,7 @@ func until(t testing.TB, node *swim.Node, what string, holds func() bool) {
 
 // The main job over real sockets, with both families of addresses.
 func TestRealSockets(t *testing.T) {
-	effort.Long(t)
+	testenv.Long(t)
 	t.Parallel() // it waits most of the time
 	for _, host := range []string{"127.0.0.1", "::1"} {
 		t.Run(host, func(t *testing.T) {

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim"
-	"github.com/swim-go/swim/internal/effort"
+	"github.com/swim-go/swim/internal/test/testenv"
 )
 
 // words is a StateDelegate with a set of words, which only grows.
@@ -108,7 +108,7 @@ func TestStateIsExchangedOnJoin(t *testing.T) {
 // States that are the same are compared, and none travels; one that changes
 // reaches all.
 func TestStateTravelsOnlyWhenItDiffers(t *testing.T) {
-	effort.Long(t)
+	testenv.Long(t)
 	bubble(t, func(t *testing.T, n network) {
 		var nodes []*swim.Node
 		var delegates []*words

@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim"
-	"github.com/swim-go/swim/internal/effort"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/transport"
 )
 
@@ -194,7 +194,7 @@ func (c *town) wantAllAlive() {
 }
 
 func TestLivingProcessIsNoCrash(t *testing.T) {
-	effort.Long(t)
+	testenv.Long(t)
 	const victim = "n3"
 	for name, happen := range map[string]func(c *town){
 		"proxy restarts": func(c *town) {
@@ -294,8 +294,8 @@ func TestRestartedProxyIsCheap(t *testing.T) {
 // each member from most of the others. At twice the loss, ordinary probes declare a
 // living member failed once in some hundred runs, as without watches.
 func TestRandomWallsAreNoCrash(t *testing.T) {
-	effort.Long(t)
-	for _, seed := range effort.Seeds(10, 1000) {
+	testenv.Long(t)
+	for _, seed := range testenv.Seeds(10, 1000) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			bubble(t, func(t *testing.T, n network) {
 				rng := rand.New(rand.NewPCG(seed, 7))

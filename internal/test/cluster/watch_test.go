@@ -9,14 +9,14 @@ import (
 	"time"
 
 	"github.com/swim-go/swim"
-	"github.com/swim-go/swim/internal/effort"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/transport"
 )
 
 // A process that ends is known to all others within a fraction of a second, also
 // if half of them end at the same time.
 func TestCrashIsKnownAtOnce(t *testing.T) {
-	effort.Long(t)
+	testenv.Long(t)
 	for _, c := range []struct {
 		size, ended int
 		within      time.Duration
@@ -124,9 +124,9 @@ func (l *lives) check() {
 
 // Half of the processes are replaced at once.
 func TestRestartAtOnceIsNoCrash(t *testing.T) {
-	effort.Long(t)
+	testenv.Long(t)
 	size := 20
-	if effort.All() {
+	if testenv.All() {
 		size = 1000
 	}
 	bubble(t, func(t *testing.T, n network) {
@@ -143,8 +143,8 @@ func TestRestartAtOnceIsNoCrash(t *testing.T) {
 
 // Processes end and begin at random moments.
 func TestRandomRestartsAreNoCrash(t *testing.T) {
-	effort.Long(t)
-	for _, seed := range effort.Seeds(6, 500) {
+	testenv.Long(t)
+	for _, seed := range testenv.Seeds(6, 500) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			bubble(t, func(t *testing.T, n network) {
 				rng := rand.New(rand.NewPCG(seed, 8))

@@ -17,7 +17,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/swim-go/swim"
-	"github.com/swim-go/swim/internal/effort"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/interop"
 	"github.com/swim-go/swim/security"
 	"github.com/swim-go/swim/selector"
@@ -359,7 +359,7 @@ func TestProxyRestartFailsNoMember(t *testing.T) {
 		"Connecting": func(p behindProxy) swim.Transport { return connecting{p} },
 	} {
 		t.Run(name, func(t *testing.T) {
-			for _, size := range effort.Sample([]int{2, 3, 5}) {
+			for _, size := range testenv.Sample([]int{2, 3, 5}) {
 				bubble(t, func(t *testing.T, _ network) {
 					p := new(restartingProxy)
 					c := wrappedCluster(t, size, func(m *transport.Memory) swim.Transport { return wrap(behindProxy{m, p}) })

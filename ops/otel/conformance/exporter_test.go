@@ -24,7 +24,7 @@ import (
 	sdk "go.opentelemetry.io/otel/sdk/metric"
 
 	"github.com/swim-go/swim"
-	"github.com/swim-go/swim/internal/repeatable"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/ops/metrics"
 	"github.com/swim-go/swim/ops/otel"
 	"github.com/swim-go/swim/transport"
@@ -121,7 +121,7 @@ func TestAlertsFire(t *testing.T) {
 // scrapes returns the metrics of one node, from ops/metrics and from the
 // exporter. The node has had a peer for a minute, and is closed.
 func scrapes(t *testing.T) (direct, exported []series) {
-	repeatable.Test(t, func(t *testing.T) {
+	testenv.Virtual(t, func(t *testing.T) {
 		network := transport.NewMemoryNetwork(1)
 		peer := start(t, network, "a")
 		node := start(t, network, "b", peer.Local().Addr)

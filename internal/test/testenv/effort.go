@@ -1,12 +1,4 @@
-// Package effort sets how much the tests do. Each level includes those before:
-//
-//	go test -short   the tests that take only a moment
-//	go test          one sample of each slower test that has several cases
-//	SWIM_TESTS=ci    all cases, and the other slow tests: .ci/run
-//	SWIM_TESTS=all   all repetitions, statistics and large sizes: .ci/hunt
-//
-// The flag -run implies SWIM_TESTS=ci: a test that is asked for runs whole.
-package effort
+package testenv
 
 import (
 	"flag"
@@ -75,7 +67,7 @@ func Seeds(ci, all int) []uint64 {
 
 // FirstSeed returns SWIM_SEED if that is a number, and otherwise 0.
 func FirstSeed() uint64 {
-	seed, _ := strconv.ParseUint(os.Getenv("SWIM_SEED"), 10, 62) // package repeatable takes any text
+	seed, _ := strconv.ParseUint(os.Getenv("SWIM_SEED"), 10, 62) // Seed takes any text
 	return seed
 }
 

@@ -1,10 +1,9 @@
-package promises
+package scenario
 
 import (
 	"testing"
 
-	"github.com/swim-go/swim/internal/effort"
-	"github.com/swim-go/swim/internal/repeatable"
+	"github.com/swim-go/swim/internal/test/testenv"
 )
 
 // stories are plans that always run, each with all checkers. Add the shrunk
@@ -39,16 +38,16 @@ var stories = map[string]string{
 }
 
 func TestStories(t *testing.T) {
-	effort.Long(t)
+	testenv.Long(t)
 	for name, text := range stories {
 		t.Run(name, func(t *testing.T) {
 			p, err := parse(text)
 			if err != nil {
 				t.Fatal(err)
 			}
-			p.seed += repeatable.Seed(t)
+			p.seed += testenv.Seed(t)
 			for _, b := range broken(t, p, options{}) {
-				t.Errorf("%v\nreplay: go test ./internal/promises -run TestRandom -v -plan '%v'", b, p)
+				t.Errorf("%v\nreplay: go test ./internal/test/scenario -run TestRandom -v -plan '%v'", b, p)
 			}
 		})
 	}

@@ -1,4 +1,4 @@
-package promises
+package scenario
 
 import (
 	"bytes"
@@ -13,11 +13,11 @@ import (
 	"time"
 
 	"github.com/swim-go/swim"
-	"github.com/swim-go/swim/internal/effort"
+	"github.com/swim-go/swim/internal/test/testenv"
 )
 
 func TestPageHasEachPromise(t *testing.T) {
-	page, err := os.ReadFile("../../docs/guarantees.md")
+	page, err := os.ReadFile("../../../docs/guarantees.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -85,7 +85,7 @@ var bugs = []bug{
 }
 
 func TestPlantedBugsAreFound(t *testing.T) {
-	effort.Slow(t)
+	testenv.Slow(t)
 	for _, b := range bugs {
 		t.Run(b.promise, func(t *testing.T) {
 			p, err := parse(b.plan)

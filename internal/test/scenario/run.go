@@ -1,4 +1,4 @@
-package promises
+package scenario
 
 import (
 	"cmp"
@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim"
-	"github.com/swim-go/swim/internal/repeatable"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/security"
 	"github.com/swim-go/swim/swimtest"
 )
@@ -56,7 +56,7 @@ type task struct {
 }
 
 // execute runs a plan in a bubble of its own. Only one can run at a time: see
-// repeatable.Test.
+// testenv.Virtual.
 func execute(t *testing.T, p plan, o options) (h *history) {
 	r := &run{options: o, plan: p, history: history{size: p.places}, places: make([]place, p.places)}
 	h = &r.history
@@ -67,7 +67,7 @@ func execute(t *testing.T, p plan, o options) (h *history) {
 		}
 		h.prepare()
 	}()
-	repeatable.TestWith(t, fmt.Sprint(p.seed), func(t *testing.T) {
+	testenv.VirtualWith(t, fmt.Sprint(p.seed), func(t *testing.T) {
 		r.t = t
 		before := countGoroutines()
 		r.form()

@@ -1,6 +1,6 @@
 //go:build !race
 
-package repeatable
+package testenv
 
 // DetectsRaces reports whether the race detector is on.
 const DetectsRaces = false

@@ -1,4 +1,4 @@
-package promises
+package scenario
 
 import (
 	"bufio"
@@ -15,7 +15,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/swim-go/swim/internal/effort"
+	"github.com/swim-go/swim/internal/test/testenv"
 )
 
 var (
@@ -59,9 +59,9 @@ func TestRandom(t *testing.T) {
 		}
 		return
 	}
-	effort.Long(t)
+	testenv.Long(t)
 	var seeds []uint64
-	for i := range uint64(effort.Rounds(40, 300)) {
+	for i := range uint64(testenv.Rounds(40, 300)) {
 		if seeds = append(seeds, 1+i); i%10 == 0 {
 			seeds = append(seeds, firstDismissingSeed+i/10)
 		}
@@ -70,13 +70,13 @@ func TestRandom(t *testing.T) {
 		seeds = []uint64{*seedFlag}
 	}
 	shrunk := false // only the first failure is: it takes many runs
-	for _, seed := range effort.Sample(seeds) {
+	for _, seed := range testenv.Sample(seeds) {
 		all := broken(t, generate(seed), options{})
 		for try := 1; *seedFlag != 0 && len(all) == 0 && try < replays; try++ {
 			all = broken(t, generate(seed), options{})
 		}
 		for _, b := range all {
-			t.Errorf("seed %d breaks %v\nshrink: go test ./internal/promises -run TestRandom -seed %d -promise %s", seed, b, seed, b.promise)
+			t.Errorf("seed %d breaks %v\nshrink: go test ./internal/test/scenario -run TestRandom -seed %d -promise %s", seed, b, seed, b.promise)
 			if !shrunk {
 				shrunk = true
 				reportShrunk(t, generate(seed), b)
@@ -94,7 +94,7 @@ func reportShrunk(t *testing.T, p plan, b breach) {
 		}
 		return i >= 0
 	})
-	t.Logf("shrunk, it breaks %v\n\t%s\nreplay: go test ./internal/promises -run TestRandom -v -plan '%v'",
+	t.Logf("shrunk, it breaks %v\n\t%s\nreplay: go test ./internal/test/scenario -run TestRandom -v -plan '%v'",
 		b, strings.ReplaceAll(p.String(), "; ", "\n\t"), p)
 }
 
@@ -148,7 +148,7 @@ func (h *hunt) note(seed uint64, promise, how string) {
 	h.seeds[promise] = append(h.seeds[promise], seed)
 	if testing.Verbose() {
 		fmt.Println("seed", seed, promise, how)
-		fmt.Println("replay: go test ./internal/promises -run TestRandom -seed", seed)
+		fmt.Println("replay: go test ./internal/test/scenario -run TestRandom -seed", seed)
 	}
 }
 

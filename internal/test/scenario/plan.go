@@ -1,4 +1,4 @@
-// Package promises tests whole nodes against docs/guarantees.md, through the
+// Package scenario tests whole nodes against docs/guarantees.md, through the
 // public API and in virtual time.
 //
 //	seed ─generate─▶ plan ─execute─▶ history ─check─▶ broken promises
@@ -30,7 +30,7 @@
 //
 // The runtime orders timers that are due together, so a replay can differ: add
 // -count 10.
-package promises
+package scenario
 
 import (
 	"fmt"

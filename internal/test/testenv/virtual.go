@@ -1,13 +1,4 @@
-// Package repeatable seeds the tests of whole nodes. A node draws its random
-// choices, such as the moments of its probes, from crypto/rand. So each run of a
-// test would be a new sample, and a rare one would fail a change that has
-// nothing to do with it.
-//
-// The seed of a test follows from its name and from the variable SWIM_SEED,
-// which selects other samples. The order of timers that are due together, and
-// of the cases of a select statement, remains the choice of the runtime. Code
-// above a node that uses math/rand is not seeded.
-package repeatable
+package testenv
 
 import (
 	cryptorand "crypto/rand"
@@ -27,16 +18,16 @@ import (
 
 const variable = "SWIM_SEED"
 
-// Test runs f in virtual time, as synctest.Test does, with nodes that choose
+// Virtual runs f in virtual time, as synctest.Test does, with nodes that choose
 // the same in each run. Each call in a test is the next sample, so the cases of
 // a map need sub-tests. t must not be a parallel test: this changes the process.
-func Test(t *testing.T, f func(*testing.T)) {
+func Virtual(t *testing.T, f func(*testing.T)) {
 	t.Helper()
-	TestWith(t, fmt.Sprint(Seed(t)), f)
+	VirtualWith(t, fmt.Sprint(Seed(t)), f)
 }
 
-// TestWith is Test with a seed in place of SWIM_SEED and the name of the test.
-func TestWith(t *testing.T, seed string, f func(*testing.T)) {
+// VirtualWith is Virtual with a seed in place of SWIM_SEED and the name of the test.
+func VirtualWith(t *testing.T, seed string, f func(*testing.T)) {
 	t.Helper()
 	t.Setenv(variable, os.Getenv(variable)) // panics in a parallel test
 	defer func(system io.Reader) { cryptorand.Reader = system }(cryptorand.Reader)

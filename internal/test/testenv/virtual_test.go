@@ -1,4 +1,4 @@
-package repeatable
+package testenv
 
 import (
 	"context"
@@ -33,7 +33,7 @@ func (d dials) DialStream(ctx context.Context, to string) (net.Conn, error) {
 // story returns what a node chose at random: when it tried a seed at which
 // nothing runs, and when it probed another member.
 func story(t *testing.T, seed string) (retries, probes string) {
-	TestWith(t, seed, func(t *testing.T) {
+	VirtualWith(t, seed, func(t *testing.T) {
 		network := transport.NewMemoryNetwork(1)
 		seen := make(chan string, 100)
 		start := func(name string, seeds ...string) *swim.Node {
@@ -77,7 +77,7 @@ func TestNodesFollowTheSeed(t *testing.T) {
 
 func TestProcessIsRestored(t *testing.T) {
 	reader, processors := rand.Reader, runtime.GOMAXPROCS(0)
-	Test(t, func(*testing.T) {})
+	Virtual(t, func(*testing.T) {})
 	if rand.Reader != reader || runtime.GOMAXPROCS(0) != processors {
 		t.Errorf("the reader is a %T, on %d processors", rand.Reader, runtime.GOMAXPROCS(0))
 	}
@@ -94,9 +94,9 @@ func TestFailing(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			var drawn []string
 			for range 2 {
-				Test(t, func(*testing.T) { drawn = append(drawn, rand.Text()) })
+				Virtual(t, func(*testing.T) { drawn = append(drawn, rand.Text()) })
 			}
-			Test(t, func(t *testing.T) { t.Errorf("drew %s, drew %s", drawn[0], drawn[1]) })
+			Virtual(t, func(t *testing.T) { t.Errorf("drew %s, drew %s", drawn[0], drawn[1]) })
 		})
 	}
 }

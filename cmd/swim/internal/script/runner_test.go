@@ -17,7 +17,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim"
-	"github.com/swim-go/swim/internal/effort"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/query"
 	"github.com/swim-go/swim/tags"
 )
@@ -323,7 +323,7 @@ func TestTimeLimit(t *testing.T) {
 
 func TestCloseEndsWholeGroups(t *testing.T) {
 	t.Parallel()
-	for name, command := range effort.SampleByName("its child does", map[string]string{
+	for name, command := range testenv.SampleByName("its child does", map[string]string{
 		"the script ignores SIGTERM": `trap "" TERM; sleep 600 & echo x >>began; sleep 600`,
 		"its child does":             `(trap "" TERM; echo x >>began; sleep 600) & wait`,
 	}) {
@@ -363,7 +363,7 @@ func TestWholeGroupHasTimeToEnd(t *testing.T) {
 // The daemon holds all three pipes, does not read, and writes more than a pipe
 // holds after its script has ended.
 func TestDaemonSurvives(t *testing.T) {
-	effort.Slow(t)
+	testenv.Slow(t)
 	t.Parallel()
 	f := start(t, `broadcast,query=exec 3<&0; (`+gate+`; printf %200000s && printf %200000s >&2 && printf x >>daemon) & echo started`)
 	f.Broadcast(ada, "deploy", allBytes(1024))

@@ -28,7 +28,7 @@ var (
 
 // libraryMessages returns the constant texts in the packages that an agent uses.
 func libraryMessages(t *testing.T) (texts []string) {
-	for _, folder := range []string{".", "internal/*", "ops/status", "query", "security", "seeds", "tags", "transport"} {
+	for _, folder := range []string{".", "cmd/swim/internal/*", "internal/*", "internal/node/*", "ops/status", "query", "security", "seeds", "tags", "transport"} {
 		files, _ := filepath.Glob(filepath.Join("../..", folder, "*.go"))
 		for _, file := range files {
 			if regexp.MustCompile(`_test|guest|wrappers|memory|internal.(sim|faults|test|unwrap)`).MatchString(file) {

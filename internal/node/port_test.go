@@ -25,7 +25,7 @@ var ofTheLoop = []reflect.Type{
 
 // The goroutines of the port do not have the turn, so its fields must not lead
 // to the state of the loop, however indirectly. TestPortKeepsItsBorder in
-// internal/owners checks its code.
+// internal/test/repo checks its code.
 func TestPortCannotReachTheLoop(t *testing.T) {
 	if path := pathToLoop(reflect.TypeFor[port](), map[reflect.Type]bool{}); path != "" {
 		t.Errorf("port%s", path)

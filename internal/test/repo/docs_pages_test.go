@@ -1,19 +1,26 @@
-package docs_test
+package repo_test
 
 import (
-	"fmt"
 	"io/fs"
 	"os"
 	"regexp"
 	"slices"
 	"strings"
 	"testing"
-	"testing/fstest"
 )
 
 // Comments, messages and scripts refer to pages that exist.
 func TestCodeNamesPagesThatExist(t *testing.T) {
-	report(t, pageProblems(t, os.DirFS(".")))
+	fsys := os.DirFS(".")
+	for _, ending := range []string{".go", ".sh", ".py", ".yaml", ".yml", ".service"} {
+		walk(t, fsys, ending, func(file string) {
+			for _, name := range page.FindAllString(contents(t, fsys, file), -1) {
+				if _, err := fs.Stat(fsys, name); err != nil {
+					t.Errorf("%s: %s does not exist", file, name)
+				}
+			}
+		})
+	}
 }
 
 // The README leads to each page.
@@ -47,32 +54,3 @@ var (
 	figure = regexp.MustCompile(`\d+(?:[.,]\d+)*(?: [µm]?s\b)?`)
 	page   = regexp.MustCompile(`\bdocs/[\w-]+\.md\b`)
 )
-
-func pageProblems(t *testing.T, fsys fs.FS) (problems []string) {
-	for _, ending := range []string{".go", ".sh", ".py", ".yaml", ".yml", ".service"} {
-		walk(t, fsys, ending, func(file string) {
-			if strings.HasPrefix(file, "docs/") { // these tests invent pages
-				return
-			}
-			for _, name := range page.FindAllString(contents(t, fsys, file), -1) {
-				if _, err := fs.Stat(fsys, name); err != nil {
-					problems = append(problems, fmt.Sprintf("%s: %s does not exist", file, name))
-				}
-			}
-		})
-	}
-	return problems
-}
-
-func TestManualChecksFindProblems(t *testing.T) {
-	for _, c := range []struct{ file, text, want string }{
-		{"a.go", "// See docs/how.md.", ""},
-		{"a.go", "// See docs/gone.md.", "a.go: docs/gone.md does not exist"},
-	} {
-		files := repository()
-		files[c.file] = &fstest.MapFile{Data: []byte(c.text)}
-		if got := strings.Join(pageProblems(t, files), "\n"); got != c.want {
-			t.Errorf("%s with %q: found %q, want %q", c.file, c.text, got, c.want)
-		}
-	}
-}

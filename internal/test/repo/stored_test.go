@@ -4,7 +4,8 @@
 // Commit de911cb wrote snapshot.txt (by an agent) and keyring.txt (by
 // Keyring.Save). The other files have their commit in the name. All keys are
 // for these tests alone.
-package stored_test
+
+package repo_test
 
 import (
 	"crypto/ed25519"
@@ -42,7 +43,7 @@ func check(t *testing.T, err error) {
 
 // private returns a copy: a node rewrites its snapshot, and git keeps no mode 600.
 func private(t *testing.T, name string) string {
-	data, err := os.ReadFile(filepath.Join("..", "..", "testdata", "stored", name))
+	data, err := os.ReadFile(filepath.Join("testdata", "stored", name))
 	check(t, err)
 	path := filepath.Join(t.TempDir(), name)
 	check(t, os.WriteFile(path, data, 0o600))

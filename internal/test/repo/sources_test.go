@@ -1,6 +1,4 @@
-// Package owners_test checks the borders that the compiler does not see: those
-// between the parts of internal/core, and that of the port in internal/node.
-package owners_test
+package repo_test
 
 import (
 	"go/ast"
@@ -16,8 +14,6 @@ import (
 	"sync"
 	"testing"
 )
-
-const module = "github.com/swim-go/swim"
 
 // sources holds a package of this module with its types.
 type sources struct {
@@ -74,7 +70,7 @@ func (s *sources) Import(path string) (*types.Package, error) {
 		return pkg, nil
 	}
 	var files []*ast.File
-	names, _ := filepath.Glob(filepath.Join("..", "..", dir, "*.go"))
+	names, _ := filepath.Glob(filepath.Join(dir, "*.go"))
 	for _, name := range names {
 		if !strings.HasSuffix(name, "_test.go") {
 			files = append(files, s.parse(name, nil))

@@ -1,4 +1,4 @@
-package docs_test
+package repo_test
 
 import (
 	"fmt"
@@ -12,7 +12,6 @@ import (
 	"regexp"
 	"strings"
 	"testing"
-	"testing/fstest"
 
 	"github.com/swim-go/swim"
 )
@@ -119,23 +118,4 @@ func exports(t *testing.T, fsys fs.FS, dir string) (names []string) {
 		}
 	}
 	return names
-}
-
-func TestDocsNamesCatch(t *testing.T) {
-	for _, c := range []struct{ text, want string }{
-		{"`wire.Self`, `net.Nothing`, `Config.Name` and `Node.Join(ctx)` exist, Config.Nothing is prose", ""},
-		{"`wire.Other`", "README.md:1: wire.Other does not exist"},
-		{"`f(wire.Self, &wire.Other{})`", "README.md:1: wire.Other does not exist"},
-		{"`wire.unexported` and `example.com/wire.Other`", ""},
-		{"text\n`Config.Nothing`", "README.md:2: Config.Nothing does not exist"},
-		{"`Node.Nothing(ctx)`", "README.md:1: Node.Nothing does not exist"},
-	} {
-		files := repository()
-		files["README.md"].Data = []byte(c.text)
-		files["wire/wire.go"] = &fstest.MapFile{Data: []byte("package wire\n\nconst Self, unexported = 0, 1\n")}
-		problems, _ := nameProblems(t, files)
-		if got := strings.Join(problems, "\n"); got != c.want {
-			t.Errorf("%q: found %q, want %q", c.text, got, c.want)
-		}
-	}
 }

@@ -1,4 +1,4 @@
-package swim_test
+package repo_test
 
 import (
 	"go/ast"
@@ -12,8 +12,6 @@ import (
 	"strings"
 	"testing"
 )
-
-const module = "github.com/swim-go/swim"
 
 // arrows has the packages that each package may import. ARCHITECTURE.md
 // lists the packages. "std" is the standard library, "+x" the module x.
@@ -220,7 +218,16 @@ func TestLayersListAllOptionalMethods(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, path := range []string{"wrappers.go", "internal/node/layers.go", "internal/node/conn.go", "internal/envelope/envelope.go", "internal/unwrap/unwrap.go"} {
+	paths := []string{"wrappers.go", "internal/envelope/envelope.go", "internal/unwrap/unwrap.go"}
+	walk(t, os.DirFS("."), ".go", func(path string) {
+		if name := filepath.Base(path); strings.HasPrefix(path, "internal/node/") && (name == "layers.go" || name == "conn.go") {
+			paths = append(paths, path)
+		}
+	})
+	if len(paths) < 5 {
+		t.Errorf("internal/node lacks layers.go or conn.go; found only %v", paths)
+	}
+	for _, path := range paths {
 		file, err := parser.ParseFile(token.NewFileSet(), path, nil, 0)
 		if err != nil {
 			t.Fatal(err)

@@ -1,4 +1,4 @@
-package docs_test
+package repo_test
 
 import (
 	"fmt"
@@ -46,17 +46,12 @@ func TestGuideAlertsAreRules(t *testing.T) {
 // Operators search the guide for the texts of warnings and of Event.Reason.
 func TestGuideQuotesTheCode(t *testing.T) {
 	var code strings.Builder
-	for _, dir := range []string{"internal/node", "internal/directory"} {
-		files, err := filepath.Glob(dir + "/*.go")
-		if err != nil {
-			t.Fatal(err)
+	nodeSource := regexp.MustCompile(`^internal/(node|pathsize|directory)/`)
+	walk(t, os.DirFS("."), ".go", func(file string) {
+		if nodeSource.MatchString(file) && !strings.HasSuffix(file, "_test.go") {
+			code.WriteString(readDocument(t, file))
 		}
-		for _, file := range files {
-			if !strings.HasSuffix(file, "_test.go") {
-				code.WriteString(readDocument(t, file))
-			}
-		}
-	}
+	})
 	firstCell := regexp.MustCompile("(?m)^\\| `([^`]+ [^`]+)` \\|")
 	quotes := firstCell.FindAllStringSubmatch(readDocument(t, operationsGuide), -1)
 	if len(quotes) < 10 {

@@ -55,7 +55,7 @@ var arrows = map[string][]string{
 	"ops/metrics":              {"std", "", "internal/envelope"},
 	"ops/status":               {"std", "", "internal/control", "internal/guest", "internal/node", "ops/metrics", "query", "security", "tags"},
 	"internal/sim":             {"std", "internal/broadcast", "internal/core", "wire", "internal/protocol", "codec", "selector", "disseminator"},
-	"internal/test/scenario":   {"std", "", "internal/test/testenv", "query", "security", "swimtest", "transport"},
+	"internal/test/scenario":   {"std", "", "codec/gomsgpack", "internal/test/testenv", "query", "security", "selector", "swimtest", "transport", "wire"},
 	"internal/faults":          {"std", "", "internal/test/testenv", "transport"},
 }
 

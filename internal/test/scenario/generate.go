@@ -2,6 +2,7 @@ package scenario
 
 import (
 	"cmp"
+	"maps"
 	"math"
 	"math/rand/v2"
 	"slices"
@@ -13,6 +14,9 @@ const (
 	faultSpan = 40 * time.Second
 	// longestFault is the maximum duration of a fault.
 	longestFault = 120 * time.Second
+	// firstLayeredSeed is the first seed whose plan draws its layers. The seeds
+	// below it keep their plans, which are on record.
+	firstLayeredSeed = 2_000_000
 )
 
 type generator struct {
@@ -27,11 +31,19 @@ func generate(seed uint64) plan {
 	if g.nodes = 2 + g.IntN(9); g.IntN(10) == 0 {
 		g.nodes = 11 + g.IntN(30)
 	}
+	layered := seed >= firstLayeredSeed
+	if layered && g.IntN(5) == 0 { // a pair has no third member to ask
+		g.nodes = 2
+	}
 	g.places, g.discover, g.sealed = g.nodes, g.IntN(2) == 0, g.IntN(3) == 0
 	if g.IntN(3) == 0 {
 		g.places = min(g.nodes+1+g.IntN(2), 40)
 	}
-	for range 3 + g.IntN(8) {
+	faults := 3 + g.IntN(8)
+	if layered && g.IntN(3) == 0 { // so that the promises of a calm cluster apply
+		faults = 1 + faults%2
+	}
+	for range faults {
 		g.fault()
 	}
 	for place := g.nodes; place < g.places; place++ {
@@ -41,8 +53,30 @@ func generate(seed uint64) plan {
 	if seed >= firstDismissingSeed {
 		g.dismissals()
 	}
+	if layered {
+		g.drawLayers()
+	}
 	slices.SortStableFunc(g.steps, func(a, b step) int { return cmp.Compare(a.at, b.at) })
 	return g.plan
+}
+
+// drawLayers replaces about half of the layers, and fits the steps to them.
+func (g *generator) drawLayers() {
+	for _, layer := range slices.Sorted(maps.Keys(choices)) {
+		if g.IntN(2) == 0 && (layer != "sealer" || g.sealed) {
+			g.layers = g.layers.with(layer, pick(g, choices[layer]...))
+		}
+	}
+	scale := g.layers.bounds().period / time.Second
+	for i := range g.steps {
+		s := &g.steps[i]
+		if s.at *= scale; s.kind != pause || s.lasts > pauseGrace {
+			s.lasts, s.every = s.lasts*scale, s.every*scale
+		}
+		if g.layers["transport"] == "packets" && slices.Contains(callKinds, s.kind) {
+			s.n = min(s.n, smallPayload)
+		}
+	}
 }
 
 func (g *generator) add(s step) {

@@ -25,6 +25,7 @@ func overlaps(spans []span, from, to time.Duration) bool {
 
 // history is the record of a run.
 type history struct {
+	bounds
 	size      int // for Node.Majority
 	phases    []*phase
 	processes []*record
@@ -115,18 +116,15 @@ const (
 	good
 )
 
-// usableDelay is the maximum delay of a usable link.
-const usableDelay = 50 * time.Millisecond
-
-func (l links) quality(a, b int) quality {
-	there, back := l[a][b], l[b][a]
+func (h *history) quality(ph *phase, a, b int) quality {
+	there, back := ph.links[a][b], ph.links[b][a]
 	streams, packets := !there.noStreams && !back.noStreams, !there.noPackets && !back.noPackets
 	switch {
 	case there == link{} && back == link{}:
 		return good
 	case !streams && !packets:
 		return apart
-	case there.delay <= usableDelay && (streams || there.loss == 0 && there.mtu == 0):
+	case there.delay <= h.usableDelay && (streams || there.loss == 0 && there.mtu == 0):
 		return usable
 	}
 	return poor
@@ -154,7 +152,7 @@ func (h *history) prepare() {
 		ph.sides, ph.quality = sequence(len(h.processes)), good
 		for i, p := range ph.up {
 			for _, q := range ph.up[:i] {
-				link := ph.links.quality(p.place, q.place)
+				link := h.quality(ph, p.place, q.place)
 				if ph.quality = min(ph.quality, link); link > apart {
 					ph.sides.join(p, q)
 				}
@@ -188,13 +186,10 @@ func (h *history) always(from, to time.Duration, ok func(*phase) bool) bool {
 	return !slices.ContainsFunc(h.during(from, to), func(ph *phase) bool { return !ok(ph) })
 }
 
-// aftermath is the time for which a fault that has ended excuses its effects.
-const aftermath = 30 * time.Second
-
 // calm reports whether, in a time and the aftermath before it, all links had
 // the given quality, and no process was paused or delayed its return.
 func (h *history) calm(from, to time.Duration, least quality) bool {
-	from -= aftermath
+	from -= h.aftermath
 	return to <= h.end && h.always(from, to, func(ph *phase) bool { return ph.quality >= least && !ph.paused }) &&
 		!slices.ContainsFunc(h.processes, func(p *record) bool { return overlaps(p.delayed, from, to) })
 }

@@ -9,14 +9,6 @@ import (
 	"github.com/swim-go/swim"
 )
 
-// The bounds of the promises about members.
-const (
-	majorityLimit               = 10 * time.Second
-	pauseLimit                  = 5 * time.Second
-	goneLimit, goneLimitBlocked = 30 * time.Second, time.Minute
-	metaLimit                   = time.Second
-)
-
 // majorityEnds judges each side by itself: a node cannot know whether the
 // members that it does not reach have a majority. Names count, not places,
 // since a process under a new name is one more member. So the size has to
@@ -26,10 +18,10 @@ func majorityEnds(h *history) string {
 	for _, p := range h.processes {
 		for _, t := range p.majority {
 			if names[t] == nil {
-				names[t] = h.namesInContact(t-majorityLimit, t)
+				names[t] = h.namesInContact(t-h.majorityLimit, t)
 			}
 			if n := names[t][p.id]; n <= h.size/2 && n+h.resumed(p, t) <= h.size/2 {
-				return fmt.Sprintf("at %v, Majority(%d) is true on %v, whose side has had %d members for %v", round(t), h.size, p, n, majorityLimit)
+				return fmt.Sprintf("at %v, Majority(%d) is true on %v, whose side has had %d members for %v", round(t), h.size, p, n, h.majorityLimit)
 			}
 		}
 	}
@@ -41,7 +33,7 @@ func majorityEnds(h *history) string {
 // cut.
 func (h *history) resumed(p *record, t time.Duration) (n int) {
 	for _, q := range h.processes {
-		if q != p && slices.ContainsFunc(q.pauses, func(s span) bool { return s.to <= t && t-s.to < majorityLimit && h.reached(p, q, s.to) }) {
+		if q != p && slices.ContainsFunc(q.pauses, func(s span) bool { return s.to <= t && t-s.to < h.majorityLimit && h.reached(p, q, s.to) }) {
 			n++
 		}
 	}
@@ -51,7 +43,7 @@ func (h *history) resumed(p *record, t time.Duration) (n int) {
 // reached reports whether the link between two processes was not cut all the
 // time shortly before t.
 func (h *history) reached(p, q *record, t time.Duration) bool {
-	return !h.always(t-pauseLimit, t, func(ph *phase) bool { return ph.links.quality(p.place, q.place) == apart })
+	return !h.always(t-pauseGrace, t, func(ph *phase) bool { return h.quality(ph, p.place, q.place) == apart })
 }
 
 // namesInContact returns, by id, the number of names on the side of each
@@ -100,11 +92,11 @@ func describeFailure(p *record, e *event) string {
 // noFalseFailure holds over a good link whatever other members say.
 func noFalseFailure(h *history) string {
 	for p, e := range h.failuresOfLiving() {
-		q, from := e.about, e.at-aftermath
+		q, from := e.about, e.at-h.aftermath
 		if overlaps(q.pauses, from, e.at) || overlaps(q.delayed, from, e.at) {
 			continue
 		}
-		if h.always(from, e.at, func(ph *phase) bool { return ph.links.quality(p.place, q.place) == good }) {
+		if h.always(from, e.at, func(ph *phase) bool { return h.quality(ph, p.place, q.place) == good }) {
 			return describeFailure(p, e) + " over a good link"
 		}
 		if h.calm(e.at, e.at, usable) {
@@ -117,14 +109,14 @@ func noFalseFailure(h *history) string {
 // pauseIsNoFailure counts pauses that are less than a period apart as one.
 func pauseIsNoFailure(h *history) string {
 	for p, e := range h.failuresOfLiving() {
-		q, from := e.about, e.at-aftermath
-		longest := longestPause(q.pauses, from, e.at)
-		if longest == 0 || longest > pauseLimit || overlaps(q.delayed, from, e.at) {
+		q, from := e.about, e.at-h.aftermath
+		longest := h.longestPause(q.pauses, from, e.at)
+		if longest == 0 || longest > h.pauseLimit || overlaps(q.delayed, from, e.at) {
 			continue
 		}
 		if h.always(from, e.at, func(ph *phase) bool {
-			return ph.links.quality(p.place, q.place) == good &&
-				!slices.ContainsFunc(ph.up, func(other *record) bool { return ph.links.quality(other.place, q.place) < good })
+			return h.quality(ph, p.place, q.place) == good &&
+				!slices.ContainsFunc(ph.up, func(other *record) bool { return h.quality(ph, other.place, q.place) < good })
 		}) {
 			return fmt.Sprintf("%s because of a pause of %v", describeFailure(p, e), round(longest))
 		}
@@ -134,10 +126,10 @@ func pauseIsNoFailure(h *history) string {
 
 // longestPause returns the longest pause that overlaps a time. Pauses with less
 // than a period between them count as one.
-func longestPause(pauses []span, from, to time.Duration) (longest time.Duration) {
+func (h *history) longestPause(pauses []span, from, to time.Duration) (longest time.Duration) {
 	var joined span
 	for i, s := range pauses {
-		if i == 0 || s.from-joined.to >= time.Second {
+		if i == 0 || s.from-joined.to >= h.period {
 			joined.from = s.from
 		}
 		if joined.to = s.to; s.from <= to && from <= s.to {
@@ -152,10 +144,10 @@ func longestPause(pauses []span, from, to time.Duration) (longest time.Duration)
 // side gains a process.
 func goneIsDropped(h *history) string {
 	listings := make(map[[2]int][]span)
-	for t := time.Duration(0); t < h.end; t += time.Second {
-		for _, limit := range []time.Duration{goneLimit, goneLimitBlocked} {
+	for t := time.Duration(0); t < h.end; t += h.period {
+		for _, limit := range []time.Duration{h.goneLimit, h.goneLimitBlocked} {
 			from := t - limit
-			if limit == goneLimit && !h.always(from, t, func(ph *phase) bool { return ph.quality == good && len(ph.up) > 1 }) {
+			if limit == h.goneLimit && !h.always(from, t, func(ph *phase) bool { return ph.quality == good && len(ph.up) > 1 }) {
 				continue
 			}
 			sides := h.sidesDuring(from, t)
@@ -163,7 +155,7 @@ func goneIsDropped(h *history) string {
 				if !p.runs(from, t) || overlaps(p.pauses, from, t) {
 					continue
 				}
-				if limit == goneLimit && !slices.ContainsFunc(h.processes, func(q *record) bool { return q != p && sides.same(p, q) && p.knew(q, from) }) {
+				if limit == h.goneLimit && !slices.ContainsFunc(h.processes, func(q *record) bool { return q != p && sides.same(p, q) && p.knew(q, from) }) {
 					continue // it has no second accuser
 				}
 				for _, q := range h.processes {
@@ -208,7 +200,7 @@ func leaveIsNoFailure(h *history) string {
 				if e.Kind != swim.EventFailed || e.about != c.by || e.at < c.from || e.Restarted || c.err != nil {
 					continue
 				}
-				if p.life.has(e.at) && c.by.knew(p, c.from) && h.calm(c.from, e.at, good) && !h.someEnded(c.from-aftermath, e.at, "Leave") {
+				if p.life.has(e.at) && c.by.knew(p, c.from) && h.calm(c.from, e.at, good) && !h.someEnded(c.from-h.aftermath, e.at, "Leave") {
 					return fmt.Sprintf("%s, although the %v returned nil", describeFailure(p, e), c)
 				}
 			}
@@ -231,12 +223,12 @@ func (h *history) someEnded(from, to time.Duration, except string) bool {
 func failureIsTold(h *history) string {
 	for p, e := range h.failuresOfLiving() {
 		q := e.about
-		if !h.settled() || !p.survived() || !q.survived() || p.isolated(e.at) || overlaps(q.delayed, e.at-aftermath, e.at) {
+		if !h.settled() || !p.survived() || !q.survived() || p.isolated(e.at) || overlaps(q.delayed, e.at-h.aftermath, e.at) {
 			continue
 		}
 		// Another member may have told it of the same verdict before p learned of that.
 		if !slices.ContainsFunc(q.events, func(told event) bool {
-			return told.Kind == swim.EventDeclaredFailed && told.at >= e.at-aftermath
+			return told.Kind == swim.EventDeclaredFailed && told.at >= e.at-h.aftermath
 		}) {
 			return fmt.Sprintf("%s, and %v receives no EventDeclaredFailed", describeFailure(p, e), q)
 		}
@@ -258,14 +250,14 @@ func (p *record) isolated(t time.Duration) (is bool) {
 // round the ring.
 func metadataSpreads(h *history) string {
 	for _, c := range h.callsOf("SetMeta") {
-		by, meta := c.from+metaLimit, c.meta()
-		if c.err != nil || !h.calm(c.from, by, good) || h.someEnded(c.from-aftermath, by, "") {
+		by, meta := c.from+h.metaLimit, c.meta()
+		if c.err != nil || !h.calm(c.from, by, good) || h.someEnded(c.from-h.aftermath, by, "") {
 			continue
 		}
 		for _, p := range h.processes {
 			if together(p, c.by, c.from, by) &&
 				!slices.ContainsFunc(p.events, func(e event) bool { return e.about == c.by && e.at <= by && e.Member.Meta >= meta }) {
-				return fmt.Sprintf("%v does not see the %v within %v", p, c, metaLimit)
+				return fmt.Sprintf("%v does not see the %v within %v", p, c, h.metaLimit)
 			}
 		}
 	}

@@ -9,12 +9,8 @@ import (
 	"github.com/swim-go/swim/query"
 )
 
-const (
-	// deliveryLimit is the time for a broadcast or a message in a calm cluster.
-	deliveryLimit = 10 * time.Second
-	// smallPayload is the maximum size of a payload that needs no stream.
-	smallPayload = 200
-)
+// smallPayload is the maximum size of a payload that needs no stream.
+const smallPayload = 200
 
 // callLimits has the maximum duration of each call with a ctx that does not
 // end.
@@ -111,13 +107,13 @@ func (p *record) listens(c *call, by time.Duration) bool {
 
 func broadcastArrives(h *history) string {
 	for _, c := range h.callsOf("Broadcast") {
-		by := c.from + deliveryLimit
+		by := c.from + h.deliveryLimit
 		if !h.deliverable(c, by) {
 			continue
 		}
 		for _, p := range h.processes {
 			if i := index(p.heard, c); p != c.by && (i < 0 || p.heard[i].at > by) && p.listens(c, by) {
-				return fmt.Sprintf("%v does not receive the %v within %v", p, c, deliveryLimit)
+				return fmt.Sprintf("%v does not receive the %v within %v", p, c, h.deliveryLimit)
 			}
 		}
 	}
@@ -160,7 +156,7 @@ func sendNilIsDelivered(h *history) string {
 
 func sendSucceeds(h *history) string {
 	for _, c := range h.callsOf("Send") {
-		by := c.from + deliveryLimit
+		by := c.from + h.deliveryLimit
 		if (c.err != nil || c.span.to > by) && h.deliverable(c, by) && c.to.listens(c, by) {
 			return fmt.Sprintf("the %v to %v returns %v after %v", c, c.to, c.err, round(c.span.to-c.from))
 		}

@@ -75,7 +75,8 @@ type host struct {
 // Its own cuts cannot end one at a time: Heal ends all, and streams would pass
 // before the others are made again.
 type network struct {
-	memory *transport.MemoryNetwork
+	memory  *transport.MemoryNetwork
+	latency time.Duration
 
 	mu      sync.Mutex // guards all below
 	rng     *rand.Rand
@@ -86,14 +87,12 @@ type network struct {
 	sent    int           // the number of packets, dials and writes to streams
 }
 
-var usualDelay = transport.Faults{MinDelay: 100 * time.Microsecond, MaxDelay: time.Millisecond}
-
-func newNetwork(seed uint64, places int) *network {
+func newNetwork(seed uint64, places int, latency time.Duration) *network {
 	n := &network{
-		memory: transport.NewMemoryNetwork(seed), rng: rand.New(rand.NewPCG(seed, 1)),
+		memory: transport.NewMemoryNetwork(seed), latency: latency, rng: rand.New(rand.NewPCG(seed, 1)),
 		hosts: make(map[string]*host), links: newLinks(places, nil), changed: make(chan struct{}),
 	}
-	n.memory.SetFaults(usualDelay)
+	n.memory.SetFaults(n.delayed(0))
 	return n
 }
 
@@ -121,11 +120,15 @@ func (n *network) setLinks(now links) {
 }
 
 func (n *network) setDelay(a, b *host) {
-	f := usualDelay
-	if d := n.links[a.place][b.place].delay; d > 0 {
-		f = transport.Faults{MinDelay: d / 2, MaxDelay: d, Duplicate: 0.05}
+	n.memory.SetLinkFaults(a.addr, b.addr, n.delayed(n.links[a.place][b.place].delay))
+}
+
+// delayed returns the faults of a link with the delay d, or 0 for a good link.
+func (n *network) delayed(d time.Duration) transport.Faults {
+	if d == 0 {
+		return transport.Faults{MinDelay: n.latency + 100*time.Microsecond, MaxDelay: n.latency + time.Millisecond}
 	}
-	n.memory.SetLinkFaults(a.addr, b.addr, f)
+	return transport.Faults{MinDelay: n.latency + d/2, MaxDelay: n.latency + d, Duplicate: 0.05}
 }
 
 func (n *network) newHost(place int) (h *host) {

@@ -16,13 +16,16 @@
 // and the bounds are for up to four. Four members look at their seeds in each
 // SeedInterval, so a seed that few of them have takes longer.
 //
-// Plans have up to 40 nodes and faults of up to 2 minutes. Streams stall but
-// lose no data, clocks agree, and no two processes share a name or an address
-// at the same time.
+// Plans have up to 40 nodes and faults of up to 2 minutes, or 10 with WAN.
+// Streams stall but lose no data, clocks agree, and no two processes share a
+// name or an address at the same time. All nodes have the default layers and
+// preset, or those that the header names, such as transport=tls timing=wan.
+// layers.go has the choices, and bounds.go what they change in the promises.
 //
 // SWIM_TESTS=ci runs 40 seeds, and SWIM_TESTS=all 300. Seeds from 1,000,000 on
-// also have dismissals. These flags list the seeds that break each promise,
-// shrink the plan of one, and print all that happens in a plan:
+// also have dismissals, and those from 2,000,000 on draw their layers. These
+// flags list the seeds that break each promise, shrink the plan of one, and
+// print all that happens in a plan:
 //
 //	-run TestHunt -seed 1 -seeds 20000 -timeout 0
 //	-run TestRandom -seed 17 -promise majority-ends
@@ -48,6 +51,7 @@ type plan struct {
 	places   int    // the number of all places: the size for Node.Majority
 	discover bool   // Config.Discover returns the addresses of all processes
 	sealed   bool
+	layers   layers
 	steps    []step
 }
 
@@ -117,6 +121,9 @@ func (p plan) String() string {
 	if p.sealed {
 		text += " sealed"
 	}
+	for _, layer := range p.layers.names() {
+		text += " " + layer + "=" + p.layers[layer]
+	}
 	for _, s := range p.steps {
 		text += "; " + s.String()
 	}
@@ -172,7 +179,9 @@ func parse(text string) (p plan, err error) {
 		case "sealed":
 			p.sealed = true
 		default:
-			err = fmt.Errorf("unknown field %q; use seed, nodes, places, discover or sealed", key)
+			if p.layers = p.layers.with(key, value); !slices.Contains(choices[key], value) {
+				err = fmt.Errorf("unknown field %q; use seed, nodes, places, discover, sealed or a layer: %v", field, choices)
+			}
 		}
 		if err != nil {
 			return plan{}, err

@@ -63,7 +63,7 @@ func (r *run) start(at int, how kind) *process {
 	}}
 	p.queries = query.New(r.delegate(p))
 	p.queries.Handle("echo", func(_ context.Context, _ swim.Member, payload []byte) ([]byte, error) { return payload, nil })
-	cfg := swim.Config{Name: p.name, Transport: socket, Delegate: p.queries.Delegate(), Logger: r.logger(p)}
+	cfg := swim.Config{Name: p.name, Delegate: p.queries.Delegate(), Logger: r.logger(p)}
 	if r.plan.discover {
 		cfg.Discover = func(context.Context) ([]string, error) { return r.addresses(), nil }
 	} else if how != startBare {
@@ -72,7 +72,10 @@ func (r *run) start(at int, how kind) *process {
 		cfg.Seeds = p.seeds
 	}
 	if r.plan.sealed {
-		cfg.Sealer = security.NewSealer(pl.keys)
+		cfg.Sealer = sealers[r.plan.layers["sealer"]](pl.keys)
+	}
+	if err := r.plan.layers.apply(&cfg, socket); err != nil {
+		r.t.Fatal(err)
 	}
 	if r.configure != nil {
 		r.configure(at, &cfg)

@@ -51,13 +51,9 @@ func check(h *history) (broken []breach) {
 	return broken
 }
 
-// idleLimit is the maximum number of packets, dials and writes to streams that
-// an idle node makes in a second, on average. Two are its probe and an ack.
-const idleLimit = 4
-
 func trafficIdles(h *history) string {
-	if h.idleRate > idleLimit {
-		return fmt.Sprintf("each node sends %.1f times a second, %v after the views agreed", h.idleRate, quietTime-idleTime)
+	if h.idleRate > h.idleLimit {
+		return fmt.Sprintf("each node sends %.1f times a second, %v after the views agreed", h.idleRate, h.aftermath-idleTime)
 	}
 	return ""
 }

@@ -219,7 +219,7 @@ func TestPlansAreAsDescribed(t *testing.T) {
 	const seeds = 1000
 	seen, large := make(map[kind]bool), 0
 	for i := range uint64(seeds) {
-		seed := i + i%2*firstDismissingSeed
+		seed := i + i%3*firstDismissingSeed
 		p := generate(seed)
 		if back, err := parse(p.String()); err != nil || !reflect.DeepEqual(back, generate(seed)) {
 			t.Fatalf("%v\nis read as\n%v: %v", p, back, err)
@@ -240,7 +240,7 @@ func TestPlansAreAsDescribed(t *testing.T) {
 }
 
 func TestInvalidPlansAreRejected(t *testing.T) {
-	for _, text := range []string{"", "nodes=x", "nodes=2 other", "nodes=2; 1s", "nodes=2; 1s melt", "nodes=2; 1s kill a=2", "nodes=2; 1s cut for=1"} {
+	for _, text := range []string{"", "nodes=x", "nodes=2 other", "nodes=2 timing=other", "nodes=2; 1s", "nodes=2; 1s melt", "nodes=2; 1s kill a=2", "nodes=2; 1s cut for=1"} {
 		if p, err := parse(text); err == nil {
 			t.Errorf("%q is read as %v", text, p)
 		}
@@ -248,11 +248,11 @@ func TestInvalidPlansAreRejected(t *testing.T) {
 }
 
 func TestShrinkKeepsOnlyTheCause(t *testing.T) {
-	p, _ := parse("nodes=6 sealed; 1s kill a=1; 2.3s cut a=2-3 b=4-5 for=1m every=2s; 3s meta a=0; 4s loss a=0 b=1 n=5")
+	p, _ := parse("nodes=6 sealed codec=gomsgpack timing=wan; 1s kill a=1; 2.3s cut a=2-3 b=4-5 for=1m every=2s; 3s meta a=0; 4s loss a=0 b=1 n=5")
 	p = shrink(p, 1000, func(p plan) bool {
-		return slices.ContainsFunc(p.steps, func(s step) bool { return s.kind == cut && len(s.a)*len(s.b) > 0 && s.lasts > 10*time.Second })
+		return p.layers["timing"] == "wan" && slices.ContainsFunc(p.steps, func(s step) bool { return s.kind == cut && len(s.a)*len(s.b) > 0 && s.lasts > 10*time.Second })
 	})
-	if want := "seed=0 nodes=2 places=2; 2s cut a=0 b=1 for=15s"; p.String() != want {
+	if want := "seed=0 nodes=2 places=2 timing=wan; 2s cut a=0 b=1 for=15s"; p.String() != want {
 		t.Errorf("got %v, want %s", p, want)
 	}
 }

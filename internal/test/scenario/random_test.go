@@ -64,6 +64,8 @@ func TestRandom(t *testing.T) {
 	for i := range uint64(testenv.Rounds(40, 300)) {
 		if seeds = append(seeds, 1+i); i%10 == 0 {
 			seeds = append(seeds, firstDismissingSeed+i/10)
+		} else if i%3 == 0 {
+			seeds = append(seeds, firstLayeredSeed+i/3)
 		}
 	}
 	if *seedFlag != 0 {

@@ -58,7 +58,7 @@ type task struct {
 // execute runs a plan in a bubble of its own. Only one can run at a time: see
 // testenv.Virtual.
 func execute(t *testing.T, p plan, o options) (h *history) {
-	r := &run{options: o, plan: p, history: history{size: p.places}, places: make([]place, p.places)}
+	r := &run{options: o, plan: p, history: history{bounds: p.layers.bounds(), size: p.places}, places: make([]place, p.places)}
 	h = &r.history
 	defer func() {
 		// A bubble panics if goroutines remain, which the history has already.
@@ -112,7 +112,9 @@ func (r *run) form() {
 	for range processes { // beforehand, since each takes some time
 		r.clusters = append(r.clusters, swimtest.NewCluster(r.t, 0, nil))
 	}
-	r.zero, r.net, r.key = time.Now().Add(formTime), newNetwork(r.plan.seed, r.plan.places), security.GenerateKey()
+	const tripsOfJoin = 20 // one way, with the handshakes of TCP and TLS
+	r.zero = time.Now().Add(formTime + tripsOfJoin*r.latency*time.Duration(r.plan.nodes))
+	r.net, r.key = newNetwork(r.plan.seed, r.plan.places, r.latency), security.GenerateKey()
 	r.links = newLinks(r.plan.places, nil)
 	for i := range r.places {
 		r.places[i].keys = security.NewKeyring(r.key)
@@ -189,7 +191,7 @@ func (r *run) scheduleAtProcess(at time.Duration, place int, s *step) {
 
 func (r *run) setFaults(faults []*step) {
 	r.faults = faults
-	now := newLinks(r.plan.places, faults)
+	now := r.plan.layers.felt(newLinks(r.plan.places, faults))
 	r.locked(func() { r.links = now })
 	r.net.setLinks(now)
 	r.notePhase()

@@ -12,16 +12,8 @@ import (
 	"github.com/swim-go/swim"
 )
 
-const (
-	// agreeLimit is the time for the views to agree, after the last step and
-	// after the last delayed return.
-	agreeLimit = time.Minute
-	// returnLimit is the maximum delay of a return, with time to learn of it.
-	returnLimit = 4*time.Minute + agreeLimit
-	// quietTime is the time for which the views have to stay the same. The
-	// traffic is measured in its last part, idleTime.
-	quietTime, idleTime = aftermath, 10 * time.Second
-)
+// idleTime is the last part of the agreement, in which the traffic is measured.
+const idleTime = 10 * time.Second
 
 // settle follows the nodes from the last step to the end.
 func (r *run) settle() {
@@ -35,7 +27,7 @@ func (r *run) settle() {
 		for _, kind := range []kind{setMeta, broadcast, send, ask} {
 			r.call(p, &step{kind: kind, b: []int{living[0].place}, n: 20})
 		}
-		r.observeUntil(r.now() + deliveryLimit)
+		r.observeUntil(r.now() + r.deliveryLimit)
 	}
 	synctest.Wait()
 	for _, p := range r.living() {
@@ -86,15 +78,15 @@ func (r *run) hasLeft(m swim.Member) bool {
 	return slices.ContainsFunc(r.calls, func(c *call) bool { return c.by == p && c.method == "Leave" })
 }
 
-// awaitAgreement waits until the views have been right for quietTime, and
+// awaitAgreement waits until the views have been right for the aftermath, and
 // measures the traffic.
 func (r *run) awaitAgreement() {
 	if r.split {
-		r.observeUntil(r.now() + goneLimitBlocked + time.Second)
+		r.observeUntil(r.now() + r.goneLimitBlocked + time.Second)
 		return
 	}
 	var sent []int // at each second of agreement
-	for time.Duration(len(sent)-1)*time.Second < quietTime {
+	for time.Duration(len(sent)-1)*time.Second < r.aftermath {
 		r.observeUntil(r.now() + time.Second)
 		problem := r.difference()
 		if problem == "" {
@@ -106,10 +98,10 @@ func (r *run) awaitAgreement() {
 		since := r.healed
 		for _, p := range r.processes {
 			if len(p.delayed) > 0 {
-				since = max(since, min(p.delayed[len(p.delayed)-1].to, r.healed+returnLimit))
+				since = max(since, min(p.delayed[len(p.delayed)-1].to, r.healed+r.returnLimit))
 			}
 		}
-		if r.now() > since+agreeLimit {
+		if r.now() > since+r.agreeLimit {
 			r.disagreement = fmt.Sprintf("%v after the last step, %s", round(r.now()-r.healed), problem)
 			return
 		}

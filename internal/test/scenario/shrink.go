@@ -86,13 +86,20 @@ func without(places []int, gone int) (rest []int) {
 	return rest
 }
 
-// simpler yields p without each option, and with shorter and rounder steps.
+// simpler yields p without each option and layer, and with shorter and rounder
+// steps.
 func simpler(p plan) iter.Seq[plan] {
 	return func(yield func(plan) bool) {
 		plain, seedless := p, p
 		plain.sealed, seedless.discover = false, false
 		if p.sealed && !yield(plain) || p.discover && !yield(seedless) {
 			return
+		}
+		for _, layer := range p.layers.names() {
+			c := p
+			if c.layers = p.layers.with(layer, ""); !yield(c) {
+				return
+			}
 		}
 		for i, s := range p.steps {
 			steady, shorter, round := s, s, s

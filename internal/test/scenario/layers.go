@@ -1,0 +1,188 @@
+package scenario
+
+import (
+	"context"
+	"crypto/ed25519"
+	"crypto/rand"
+	"crypto/tls"
+	"crypto/x509"
+	"hash/crc32"
+	"maps"
+	mathrand "math/rand/v2"
+	"net"
+	"net/http/httptrace"
+	"net/netip"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/swim-go/swim"
+	"github.com/swim-go/swim/codec/gomsgpack"
+	"github.com/swim-go/swim/security"
+	"github.com/swim-go/swim/selector"
+	"github.com/swim-go/swim/transport"
+	"github.com/swim-go/swim/wire"
+)
+
+// choices has the values that the header of a plan can give each layer, such as
+// transport=tls. A layer that the header does not name is the default one.
+var choices = map[string][]string{
+	"codec":        {"gomsgpack"},
+	"compression":  {"all", "none"},
+	"disseminator": {"fifo"},
+	"sealer":       {"aes-gcm", "hmac"}, // if the plan is sealed
+	"selector":     {"random", "zoned"},
+	"timing":       {"fast", "wan"},
+	"transport":    {"packets", "tcp", "tls"},
+}
+
+var sealers = map[string]func(*security.Keyring) *security.KeyedSealer{
+	"": security.NewSealer, "aes-gcm": security.NewAESGCM, "hmac": security.NewHMAC,
+}
+
+// layers has the choices of a plan. It is never changed.
+type layers map[string]string
+
+// with returns l with another value for a layer; "" is the default.
+func (l layers) with(layer, value string) layers {
+	other := layers{}
+	maps.Copy(other, l)
+	if other[layer] = value; value == "" {
+		delete(other, layer)
+	}
+	return other
+}
+
+func (l layers) names() []string { return slices.Sorted(maps.Keys(l)) }
+
+func (l layers) overTCP() bool { return l["transport"] == "tcp" || l["transport"] == "tls" }
+
+// apply gives a process the layers, except the sealer. cfg has its name.
+func (l layers) apply(cfg *swim.Config, s *socket) (err error) {
+	cfg.Codec = map[string]swim.Codec{"gomsgpack": gomsgpack.Codec{}}[l["codec"]]
+	cfg.Compression = map[string]swim.Compression{"all": swim.CompressAll, "none": swim.CompressNone}[l["compression"]]
+	cfg.Disseminator = map[string]swim.Disseminator{"fifo": new(fifo)}[l["disseminator"]]
+	cfg.Selector = map[string]swim.MemberSelector{"random": new(selector.Random), "zoned": newZoned(cfg.Name)}[l["selector"]]
+	cfg.Timing = map[string]swim.Timing{"fast": swim.Fast(), "wan": swim.WAN()}[l["timing"]]
+	tcp := transport.TCPConfig{Listener: listener{s}, Dial: s.dialTCP}
+	switch cfg.Transport = s; l["transport"] {
+	case "packets":
+		cfg.Transport = packetsOnly{s}
+	case "tcp":
+		cfg.Transport, err = transport.ListenTCP(tcp)
+	case "tls":
+		cfg.Transport, err = transport.ListenTLS(transport.TLSConfig{TCPConfig: tcp, TLS: certify(cfg.Name)})
+	}
+	return err
+}
+
+// felt returns the faults of the links as the transport experiences them.
+func (l layers) felt(all links) links {
+	for _, from := range all {
+		for i, to := range from {
+			if l.overTCP() {
+				from[i] = link{noPackets: to.noStreams, noStreams: to.noStreams, delay: to.delay}
+			} else if l["transport"] == "packets" { // no stream makes up for a lost packet
+				from[i].noStreams = to.noPackets || to.loss > 0 || to.mtu > 0
+			}
+		}
+	}
+	return all
+}
+
+// packetsOnly hides the streams of a socket.
+type packetsOnly struct{ swim.Transport }
+
+func (packetsOnly) Unwrap() any  { return nil }
+func (packetsOnly) Prompt() bool { return true }
+
+// listener is a socket as a TCP listener.
+type listener struct{ *socket }
+
+func (l listener) Accept() (net.Conn, error) { return l.AcceptStream() }
+func (l listener) Addr() net.Addr {
+	return net.TCPAddrFromAddrPort(netip.MustParseAddrPort(l.socket.Addr()))
+}
+
+// dialTCP reports its result as a net.Dialer does. Without that report, a paused
+// process behind TLS looks like a vanished host.
+func (s *socket) dialTCP(ctx context.Context, network, to string) (net.Conn, error) {
+	c, err := s.DialStream(ctx, to)
+	if trace := httptrace.ContextClientTrace(ctx); trace != nil && trace.ConnectDone != nil {
+		trace.ConnectDone(network, to, err)
+	}
+	return c, err
+}
+
+// certify returns a certificate for a name, of an authority that all share.
+func certify(name string) *tls.Config {
+	key := ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize))
+	end := time.Now().AddDate(1, 0, 0)
+	ca := &x509.Certificate{NotAfter: end, IsCA: true, BasicConstraintsValid: true}
+	der, _ := x509.CreateCertificate(rand.Reader, ca, ca, key.Public(), key) // an error fails each handshake
+	ca, _ = x509.ParseCertificate(der)
+	der, _ = x509.CreateCertificate(rand.Reader, &x509.Certificate{DNSNames: []string{name}, NotAfter: end}, ca, key.Public(), key)
+	roots := x509.NewCertPool()
+	roots.AddCert(ca)
+	return &tls.Config{
+		RootCAs: roots, Certificates: []tls.Certificate{{Certificate: [][]byte{der}, PrivateKey: key}},
+		CurvePreferences: []tls.CurveID{tls.X25519}, // the cheapest
+	}
+}
+
+// zoned derives three zones from the names, since plans use the metadata.
+type zoned struct{ selector.Zoned }
+
+func newZoned(name string) *zoned {
+	return &zoned{selector.Zoned{Own: zoneOf(name), Zone: func(meta string) string { return meta }}}
+}
+
+func zoneOf(name string) string { return strconv.Itoa(int(crc32.ChecksumIEEE([]byte(name)) % 3)) }
+
+func (*zoned) Neighbours() bool { return true }
+
+func (z *zoned) Add(ref wire.Ref, m wire.Member, rng *mathrand.Rand) {
+	m.Meta = zoneOf(m.Name)
+	z.Zoned.Add(ref, m, rng)
+}
+
+// fifo sends updates in turn, whereas the default sends the newest first.
+type fifo struct{ queue []queued }
+
+type queued struct {
+	wire.Update
+	sent int
+}
+
+func (f *fifo) Add(u wire.Update) {
+	if !slices.ContainsFunc(f.queue, func(q queued) bool {
+		return q.Name == u.Name && (wire.Supersedes(&q.Member, &u.Member) || q.Member == u.Member && q.From == u.From)
+	}) {
+		f.queue = slices.DeleteFunc(f.queue, func(q queued) bool { return q.Name == u.Name && wire.Supersedes(&u.Member, &q.Member) })
+		f.queue = append(f.queue, queued{Update: u})
+	}
+}
+
+func (f *fifo) Fill(dst []wire.Update, room wire.Room) []wire.Update {
+	var skipped, sent []queued
+	known := dst
+	for _, q := range f.queue {
+		size := room.Size(&q.Update)
+		if room.Limit < 1 || size > room.Bytes || slices.ContainsFunc(known, func(u wire.Update) bool { return u.Name == q.Name }) {
+			skipped = append(skipped, q)
+			continue
+		}
+		dst, room.Bytes = append(dst, q.Update), room.Bytes-size
+		if q.sent++; q.sent < room.Limit {
+			sent = append(sent, q)
+		}
+	}
+	f.queue = slices.Concat(skipped, sent)
+	return dst
+}
+
+func (f *fifo) Forget(name string) {
+	f.queue = slices.DeleteFunc(f.queue, func(q queued) bool { return q.Name == name })
+}
+
+func (f *fifo) Len() int { return len(f.queue) }

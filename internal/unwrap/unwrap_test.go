@@ -1,7 +1,9 @@
 package unwrap
 
 import (
+	"io"
 	"reflect"
+	"strings"
 	"sync"
 	"testing"
 )
@@ -129,6 +131,18 @@ func TestDeclares(t *testing.T) {
 		got := Declares(test.layer, func(t reflect.Type) (reflect.Method, bool) { return t.MethodByName("Quick") })
 		if got != test.want {
 			t.Errorf("%T: got %v", test.layer, got)
+		}
+	}
+}
+
+func TestGenerated(t *testing.T) {
+	for typ, want := range map[reflect.Type]bool{
+		reflect.TypeFor[*strings.Reader]():           false,
+		reflect.TypeFor[struct{ *strings.Reader }](): true,
+		reflect.TypeFor[struct{ io.Reader }]():       true,
+	} {
+		if m, _ := typ.MethodByName("Read"); Generated(m) != want {
+			t.Errorf("Read of %v: generated is %v, want %v", typ, !want, want)
 		}
 	}
 }

@@ -8,25 +8,17 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/swim-go/swim"
+	"github.com/swim-go/swim/benchmarks/internal/detect"
 	"github.com/swim-go/swim/benchmarks/internal/harness"
 )
 
-// process is one node and the members that it reports.
-type process struct {
-	*harness.Process
-	name, addr string
-	live       map[string]bool // the members that it sees as alive and not suspect
-}
-
-// cluster is all processes.
+// cluster is all processes, and their reports about each other.
 type cluster struct {
-	harness.Group
-	library   string
-	processes []*process
-	stopped   map[string]bool // now, or until a moment ago
-	began     time.Time       // when they were stopped
-	o         outcome
+	detect.Cluster
+	suspects map[[2]string]bool // by the names of observer and member; includes the failed
+	stopped  map[string]bool    // now, or until a moment ago
+	began    time.Time          // when they were stopped
+	o        outcome
 }
 
 // outcome has the reports of one round.
@@ -40,24 +32,9 @@ type outcome struct {
 
 // form starts n processes, and waits until they are one cluster.
 func (c *cluster) form(ctx context.Context, n int) error {
-	for i := range n {
-		p := &process{name: fmt.Sprintf("node%02d", i)}
-		p.live = map[string]bool{p.name: true}
-		args := []string{p.name}
-		if i > 0 {
-			args = append(args, c.processes[0].addr)
-		}
-		var err error
-		p.Process, err = c.Start(harness.Spec{
-			Name: p.name, Role: c.library, Args: args, Line: harness.JSON(func(l line) { c.record(p, l) }),
-		})
-		if err != nil {
-			return err
-		}
-		c.processes = append(c.processes, p)
-		if err := c.Until(ctx, recovery, p.name+" listens", func() bool { return p.addr != "" }); err != nil {
-			return err
-		}
+	c.suspects, c.Line = make(map[[2]string]bool), c.record
+	if err := c.Form(ctx, n); err != nil {
+		return err
 	}
 	if _, err := c.agree(ctx); err != nil {
 		return fmt.Errorf("the cluster does not form: %w", err)
@@ -65,23 +42,21 @@ func (c *cluster) form(ctx context.Context, n int) error {
 	return nil
 }
 
-// record applies a line of p.
-func (c *cluster) record(p *process, l line) {
-	p.addr = cmp.Or(p.addr, l.Addr)
-	switch l.Kind {
-	case swim.EventJoined, swim.EventRecovered:
-		p.live[l.Name] = true
-	case swim.EventSuspected, swim.EventFailed, swim.EventLeft:
-		delete(p.live, l.Name)
-		if c.stopped[l.Name] && !c.stopped[p.name] && l.Kind == swim.EventFailed {
-			c.o.told[l.Name][p.name] = cmp.Or(c.o.told[l.Name][p.name], time.Since(c.began))
-		}
-		if !c.stopped[l.Name] && l.Kind == swim.EventFailed {
-			c.o.failures++
-		}
-		if !c.stopped[l.Name] && l.Kind == swim.EventSuspected {
-			c.o.suspicions++
-		}
+// record applies an event that p reports.
+func (c *cluster) record(p *detect.Process, kind, member string) {
+	switch kind {
+	case "joined", "recovered":
+		delete(c.suspects, [2]string{p.Name, member})
+	case "suspected", "failed", "left":
+		c.suspects[[2]string{p.Name, member}] = true
+	}
+	switch stopped := c.stopped[member]; {
+	case stopped && kind == "failed" && !c.stopped[p.Name]:
+		c.o.told[member][p.Name] = cmp.Or(c.o.told[member][p.Name], time.Since(c.began))
+	case !stopped && kind == "failed":
+		c.o.failures++
+	case !stopped && kind == "suspected":
+		c.o.suspicions++
 	}
 }
 
@@ -91,8 +66,8 @@ func (c *cluster) stopSome(ctx context.Context, which []int, d time.Duration) (o
 	c.o, c.began = outcome{told: make(map[string]map[string]time.Duration)}, time.Now()
 	c.stopped = make(map[string]bool)
 	for _, i := range which {
-		p := c.processes[i]
-		c.stopped[p.name], c.o.told[p.name] = true, make(map[string]time.Duration)
+		p := c.Running[i]
+		c.stopped[p.Name], c.o.told[p.Name] = true, make(map[string]time.Duration)
 		p.Signal(syscall.SIGSTOP)
 	}
 	err := c.Pass(ctx, d)
@@ -100,7 +75,7 @@ func (c *cluster) stopSome(ctx context.Context, which []int, d time.Duration) (o
 		return outcome{}, err
 	}
 	for _, i := range which {
-		c.processes[i].Signal(syscall.SIGCONT)
+		c.Running[i].Signal(syscall.SIGCONT)
 	}
 	c.o.recovered, err = c.agree(ctx)
 	return c.o, err
@@ -129,12 +104,8 @@ func (c *cluster) agree(ctx context.Context) (time.Duration, error) {
 
 // missing describes a process that does not see all as live, or returns "".
 func (c *cluster) missing() string {
-	for _, p := range c.processes {
-		for _, q := range c.processes {
-			if !p.live[q.name] {
-				return p.name + " misses " + q.name
-			}
-		}
+	for pair := range c.suspects {
+		return pair[0] + " misses " + pair[1]
 	}
 	return ""
 }

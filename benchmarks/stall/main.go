@@ -19,23 +19,19 @@ import (
 	"fmt"
 	"maps"
 	"math/rand/v2"
-	"os"
 	"os/signal"
 	"slices"
 	"syscall"
 	"time"
 
-	"github.com/swim-go/swim/benchmarks/internal/harness"
+	"github.com/swim-go/swim/benchmarks/internal/detect"
 	"github.com/swim-go/swim/benchmarks/internal/progress"
 	"github.com/swim-go/swim/benchmarks/internal/report"
 )
 
 func main() {
-	if library := harness.Role(); library != "" {
-		runNode(library, os.Args[1], os.Args[2:])
-		return
-	}
-	o := report.Parse(swimLibrary, memberlistLibrary)
+	detect.Serve()
+	o := report.Parse(detect.UDP, detect.Memberlist)
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGINT, syscall.SIGTERM)
 	defer stop()
 	const s = time.Second
@@ -45,7 +41,7 @@ func main() {
 	}
 	r := report.New(o)
 	var errs []error
-	for library := range progress.Parts(r.Progress, []string{swimLibrary, memberlistLibrary}, nil) {
+	for library := range progress.Parts(r.Progress, []string{detect.UDP, detect.Memberlist}, nil) {
 		if o.Wants(library) && ctx.Err() == nil {
 			errs = append(errs, plan.run(ctx, r, library, rand.New(rand.NewPCG(o.Seed, 0))))
 		}
@@ -71,7 +67,7 @@ const (
 
 func (p *plan) run(ctx context.Context, r *report.Report, library string, rng *rand.Rand) error {
 	r.Title("%s: %d processes, %d of them stopped at a time, %d rounds", library, p.nodes, p.stopped, p.rounds)
-	c := &cluster{library: library}
+	c := &cluster{Cluster: detect.Cluster{Library: library}}
 	defer c.Kill()
 	if err := c.form(ctx, p.nodes); err != nil {
 		return err
@@ -96,7 +92,7 @@ func (p *plan) run(ctx context.Context, r *report.Report, library string, rng *r
 		t.report(r, library, stop)
 	}
 	r.Flush()
-	if library == swimLibrary && wrong > 0 {
+	if library == detect.UDP && wrong > 0 {
 		return fmt.Errorf("%d times a process was declared failed that was stopped for at most %v", wrong, grace)
 	}
 	return nil
@@ -130,7 +126,7 @@ func (t *totals) report(r *report.Report, library string, stop time.Duration) {
 	add("stops", float64(t.stops), "")
 	add("failures of stopped processes", float64(t.reports), "")
 	add("failures of processes that ran all the time", float64(t.failures), "")
-	if library == swimLibrary {
+	if library == detect.UDP {
 		add("suspicions of processes that ran all the time", float64(t.suspicions), "")
 	}
 	if stop > grace {

@@ -53,6 +53,9 @@ type Cluster struct {
 	Settle time.Duration
 	// Hosts gives each process a loopback address of its own, on Linux.
 	Hosts bool
+	// Line, if set, is called for each line of a process, such as an event
+	// about a member.
+	Line func(by *Process, kind, member string)
 
 	harness.Group
 	// Running are the processes that have to know each other.
@@ -191,6 +194,9 @@ func (c *Cluster) CPU(ctx context.Context) (sum time.Duration, err error) {
 
 // note processes a line of p.
 func (c *Cluster) note(p *Process, l *line) {
+	if c.Line != nil {
+		c.Line(p, l.Kind, l.Name)
+	}
 	switch l.Kind {
 	case listens:
 		p.Addr = l.Addr

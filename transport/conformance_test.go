@@ -1,12 +1,6 @@
 package transport_test
 
 import (
-	"crypto/ecdsa"
-	"crypto/elliptic"
-	"crypto/rand"
-	"crypto/tls"
-	"crypto/x509"
-	"math/big"
 	"net"
 	"strconv"
 	"sync/atomic"
@@ -89,38 +83,9 @@ func needsIPv6(t *testing.T) {
 func cluster(t *testing.T) func() transport.TLSConfig {
 	t.Helper()
 	var serial atomic.Int64
-	issue := func(template, parent *x509.Certificate, signer *ecdsa.PrivateKey) (*x509.Certificate, *ecdsa.PrivateKey) {
-		key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if parent == nil {
-			parent, signer = template, key
-		}
-		template.SerialNumber = big.NewInt(serial.Add(1))
-		template.NotBefore, template.NotAfter = time.Now().Add(-time.Hour), time.Now().Add(time.Hour)
-		der, err := x509.CreateCertificate(rand.Reader, template, parent, &key.PublicKey, signer)
-		if err != nil {
-			t.Fatal(err)
-		}
-		cert, err := x509.ParseCertificate(der)
-		if err != nil {
-			t.Fatal(err)
-		}
-		return cert, key
-	}
-	authority, signer := issue(&x509.Certificate{IsCA: true, BasicConstraintsValid: true, KeyUsage: x509.KeyUsageCertSign}, nil, nil)
-	roots := x509.NewCertPool()
-	roots.AddCert(authority)
+	authority := testenv.Authority()
 	return func() transport.TLSConfig {
-		cert, key := issue(&x509.Certificate{
-			DNSNames:    []string{"node-" + strconv.FormatInt(serial.Load(), 10)},
-			KeyUsage:    x509.KeyUsageDigitalSignature,
-			ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth},
-		}, authority, signer)
-		return transport.TLSConfig{
-			TCPConfig: transport.TCPConfig{Bind: "127.0.0.1:0"},
-			TLS:       &tls.Config{Certificates: []tls.Certificate{{Certificate: [][]byte{cert.Raw}, PrivateKey: key, Leaf: cert}}, RootCAs: roots},
-		}
+		member := testenv.Member(time.Hour, "node-"+strconv.FormatInt(serial.Add(1), 10))
+		return transport.TLSConfig{TCPConfig: transport.TCPConfig{Bind: "127.0.0.1:0"}, TLS: testenv.TLS(member, &authority)}
 	}
 }

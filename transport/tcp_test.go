@@ -112,16 +112,7 @@ func listenTCP(t testing.TB, c TCPConfig) *TCP {
 // eventually waits until ok returns true.
 func eventually(t testing.TB, what string, ok func() bool) {
 	t.Helper()
-	deadline := time.After(patience)
-	tick := time.NewTicker(time.Millisecond)
-	defer tick.Stop()
-	for !ok() {
-		select {
-		case <-tick.C:
-		case <-deadline:
-			t.Fatalf("%s: not within %v", what, patience)
-		}
-	}
+	testenv.Eventually(t, patience, time.Millisecond, what, ok)
 }
 
 // ask sends a packet and returns where the answer to it goes.

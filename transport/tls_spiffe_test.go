@@ -2,9 +2,6 @@ package transport_test
 
 import (
 	"crypto"
-	"crypto/ecdsa"
-	"crypto/elliptic"
-	"crypto/rand"
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
@@ -15,6 +12,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/transport"
 )
 
@@ -59,11 +57,9 @@ func spiffeName(c *x509.Certificate) (string, error) {
 
 func (a *authority) svid(id string, life time.Duration) *tls.Config {
 	uri, _ := url.Parse(id)
-	key, _ := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	template := &x509.Certificate{URIs: []*url.URL{uri}, KeyUsage: x509.KeyUsageDigitalSignature, NotAfter: time.Now().Add(life)}
-	der, _ := x509.CreateCertificate(rand.Reader, template, a.cert, &key.PublicKey, a.key)
-	chain, _ := x509.ParseCertificates(der)
-	return svidConfig(chain, key, []*x509.Certificate{a.cert})
+	svid := testenv.Sign(template, &tls.Certificate{Leaf: a.cert, PrivateKey: a.key})
+	return svidConfig([]*x509.Certificate{svid.Leaf}, svid.PrivateKey.(crypto.Signer), []*x509.Certificate{a.cert})
 }
 
 func TestSPIFFE(t *testing.T) {

@@ -290,7 +290,7 @@ func TestCertificatesRotate(t *testing.T) {
 func TestAuthoritiesRotate(t *testing.T) {
 	before, after := newAuthority(t), newAuthority(t)
 	both := before.pool()
-	both.AddCert(after.cert)
+	both.AddCert(after.own.Leaf)
 	step := func(issuer *authority, roots *x509.CertPool) *tls.Config {
 		return &tls.Config{Certificates: []tls.Certificate{issuer.member("m")}, RootCAs: roots}
 	}

@@ -15,6 +15,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/swim-go/swim/internal/test/testenv"
 )
 
 // A revocation check loops over the chains, so it accepts all if it gets none.
@@ -22,7 +24,7 @@ func TestRevokedPeerIsRejected(t *testing.T) {
 	ca, revoked := newAuthority(t), fmt.Errorf("revoked, or unknown: %w", context.DeadlineExceeded)
 	check := func(chains [][]*x509.Certificate) error {
 		for _, chain := range chains {
-			if chain[0].DNSNames[0] == "bad" && chain[1].Equal(ca.cert) {
+			if chain[0].DNSNames[0] == "bad" && chain[1].Equal(ca.own.Leaf) {
 				return revoked
 			}
 		}
@@ -109,7 +111,7 @@ func TestHealthChecksAreNoRejections(t *testing.T) {
 }
 
 func TestShortKeysInFIPSMode(t *testing.T) {
-	good := newAuthority(t).cert
+	good := newAuthority(t).own.Leaf
 	short := &x509.Certificate{PublicKey: &rsa.PublicKey{N: new(big.Int).Lsh(big.NewInt(1), 1023)}}
 	if hasShortKey([]*x509.Certificate{good, good}) || !hasShortKey([]*x509.Certificate{good, short}) {
 		t.Error("P-256 is approved, and RSA with 1,024 bits is not")
@@ -123,16 +125,15 @@ func TestIntermediateEndsAConnection(t *testing.T) {
 		t.Errorf("it ends after %v", got.Sub(now))
 	}
 	ca := newAuthority(t)
-	middle := &authority{t: t}
-	middle.cert, middle.key = ca.issue(&x509.Certificate{
+	middle := &authority{testenv.Sign(&x509.Certificate{
 		Subject: pkix.Name{CommonName: "middle"}, IsCA: true, BasicConstraintsValid: true,
 		KeyUsage: x509.KeyUsageCertSign, NotAfter: chain[2].NotAfter,
-	})
+	}, &ca.own)}
 	b := middle.config("b")
 	own := &b.TLS.Certificates[0]
-	own.Certificate, b.TLS.RootCAs = append(own.Certificate, middle.cert.Raw), ca.pool()
+	own.Certificate, b.TLS.RootCAs = append(own.Certificate, middle.own.Leaf.Raw), ca.pool()
 	out, _ := openStream(t, listenTLS(t, ca.config("a")), listenTLS(t, b))
-	if end := out.(*tlsStream).Expires(); end.After(middle.cert.NotAfter.Add(time.Minute)) {
+	if end := out.(*tlsStream).Expires(); end.After(middle.own.Leaf.NotAfter.Add(time.Minute)) {
 		t.Errorf("the stream ends after %v", end.Sub(now))
 	}
 }

@@ -1,37 +1,18 @@
 package interop
 
 import (
-	"bytes"
 	"fmt"
 	"log"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
 	"github.com/hashicorp/memberlist"
 
 	"github.com/swim-go/swim"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/interop"
 )
-
-// records has the log of a node.
-type records struct {
-	mu   sync.Mutex
-	text bytes.Buffer
-}
-
-func (r *records) Write(p []byte) (int, error) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	return r.text.Write(p)
-}
-
-func (r *records) String() string {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	return r.text.String()
-}
 
 // Swim nodes watch each other with fields that members of memberlist skip.
 func TestAsides(t *testing.T) {
@@ -46,7 +27,7 @@ func TestAsides(t *testing.T) {
 
 func testAsides(t *testing.T, change func(*memberlist.Config), cfg interop.Config) {
 	const period = 200 * time.Millisecond
-	var complaints records
+	var complaints testenv.Log
 	theirs := func(name string) *theirs {
 		return startTheirs(t, name, func(c *memberlist.Config) {
 			c.ProbeInterval, c.ProbeTimeout, c.PushPullInterval = period, period/2, time.Second

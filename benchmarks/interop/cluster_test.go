@@ -100,12 +100,7 @@ func startOurs(t *testing.T, name string, cfg interop.Config, seeds ...string) *
 // minute to accept a restart: GossipToTheDeadTime, and then PushPullInterval.
 func eventually(t *testing.T, what string, ok func() bool) {
 	t.Helper()
-	for end := time.Now().Add(2 * time.Minute); time.Now().Before(end); time.Sleep(20 * time.Millisecond) {
-		if ok() {
-			return
-		}
-	}
-	t.Fatalf("not within two minutes: %s", what)
+	testenv.Eventually(t, 2*time.Minute, 20*time.Millisecond, what, ok)
 }
 
 // drops returns the drops of a node. The errors that a timeout on a busy machine

@@ -79,7 +79,7 @@ func expect(t *testing.T, line string, status int, pattern string) string {
 	t.Helper()
 	ctx, cancel := context.WithCancel(t.Context())
 	defer time.AfterFunc(30*time.Second, cancel).Stop()
-	out := new(output)
+	out := new(testenv.Log)
 	if got := run(ctx, strings.Fields(line), out, out); got != status || !regexp.MustCompile(pattern).MatchString(out.String()) {
 		t.Errorf("swim %s: exit %d, want %d and %s:\n%s", line, got, status, pattern, out)
 	}

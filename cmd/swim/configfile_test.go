@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/security"
 )
 
@@ -81,7 +82,7 @@ func TestMisplacedKeyIsNotPrinted(t *testing.T) {
 		"-key-file", "-config", "-seeds", "-on-event", "-min-members", "-preset", "-log", "-bind", "-http",
 		"-transport", "-log-level", "-packet-bytes", "-probe-timeout", "--",
 	} {
-		out := new(output)
+		out := new(testenv.Log)
 		status := run(t.Context(), []string{"agent", "-bind", "127.0.0.1:0", "-socket", filepath.Join(t.TempDir(), "s"), place, key}, out, out)
 		if status == 0 || strings.Contains(out.String(), key[10:30]) || !strings.Contains(out.String(), "looks like a key") {
 			t.Errorf("%s: exit %d: %s", place, status, out)

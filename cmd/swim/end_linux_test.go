@@ -6,6 +6,8 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+
+	"github.com/swim-go/swim/internal/test/testenv"
 )
 
 // However an agent is told to leave, its own departure reaches a handler and the
@@ -28,7 +30,7 @@ func TestOwnDepartureIsPassedOn(t *testing.T) {
 				"-handler", `left=sleep 0.2; echo "$SWIM_MEMBER" $(test -S "$SWIM_SOCKET" && echo socket) >>handled`)
 			p.Env = append(p.Env, "SELF="+p.Path, "PROGRAM=#!/bin/sh\nexec cat >>events")
 			p.inShell(`echo "$PROGRAM" >program; chmod +x program; exec "$@"`)
-			log := new(output)
+			log := new(testenv.Log)
 			p.Stderr = log
 			p.start()
 			read := func(name string) string { text, _ := os.ReadFile(filepath.Join(p.Dir, name)); return string(text) }

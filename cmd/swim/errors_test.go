@@ -12,6 +12,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/swim-go/swim/internal/test/testenv"
 )
 
 var (
@@ -102,7 +104,7 @@ func TestInFlags(t *testing.T) {
 }
 
 func TestLogNamesFlags(t *testing.T) {
-	out := new(output)
+	out := new(testenv.Log)
 	flagLogger{slog.New(slog.NewTextHandler(out, nil))}.Warn("no Sealer: trusted", "name", "Config.Name", "remedy", "set Config.Sealer, or use TLS", "error", errors.New("set Config.Bind"))
 	if want := `msg="no -key-file: trusted" name=Config.Name remedy="set -key-file, or -transport tls" error="set -bind"`; !strings.Contains(out.String(), want) {
 		t.Error(out)

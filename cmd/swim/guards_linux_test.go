@@ -24,14 +24,14 @@ import (
 // logged waits for a record, and returns the value of its attribute addr.
 func (p *process) logged(record string) (addr string) {
 	p.t.Helper()
-	pattern, log := regexp.MustCompile(record+`(?:.* addr=(\S+))?.*\n`), p.Stderr.(*output)
+	pattern, log := regexp.MustCompile(record+`(?:.* addr=(\S+))?.*\n`), p.Stderr.(*testenv.Log)
 	p.await("the record "+record, func() bool { return pattern.MatchString(log.String()) })
 	return pattern.FindStringSubmatch(log.String())[1]
 }
 
 // join starts the agent, and a node that joins it.
 func (p *process) join(name string) *swim.Node {
-	p.Stderr = new(output)
+	p.Stderr = new(testenv.Log)
 	p.start()
 	node, err := swim.Start(swim.Config{Name: name, Bind: "127.0.0.1:0", Logger: slog.New(slog.DiscardHandler)})
 	succeed(p.t, err)
@@ -61,7 +61,7 @@ func TestReloadedScriptWithoutAKeyWarns(t *testing.T) {
 	t.Parallel()
 	p := newAgentProcess(t, "-config", "f", "-log-level", "error")
 	writeFile(t, filepath.Join(p.Dir, "f"), `{}`)
-	p.Stderr = new(output)
+	p.Stderr = new(testenv.Log)
 	p.start()
 	p.awaitStart()
 	writeFile(t, filepath.Join(p.Dir, "f"), `{"key-file": "k", "handler": "query=cat"}`)
@@ -151,7 +151,7 @@ func TestOverloadFitsThePod(t *testing.T) {
 			t.Fatalf("the agent is %v, or has used too much memory", m.State)
 		}
 	}
-	if log := p.Stderr.(*output).String(); !strings.Contains(log, "exceed a limit") || strings.Contains(log, "declared") || strings.Contains(log, "panic") {
+	if log := p.Stderr.(*testenv.Log).String(); !strings.Contains(log, "exceed a limit") || strings.Contains(log, "declared") || strings.Contains(log, "panic") {
 		t.Error(log)
 	}
 }

@@ -173,8 +173,8 @@ func (p *process) terminal() *os.File {
 }
 
 // collect reads r in the background.
-func collect(r io.Reader) *output {
-	out := new(output)
+func collect(r io.Reader) *testenv.Log {
+	out := new(testenv.Log)
 	go func() { _, _ = io.Copy(out, r) }()
 	return out
 }
@@ -321,7 +321,7 @@ func TestSystemdMissesNothing(t *testing.T) {
 
 func TestLastRecordsAreWritten(t *testing.T) {
 	t.Parallel()
-	p, log := newAgentProcess(t), new(output)
+	p, log := newAgentProcess(t), new(testenv.Log)
 	p.Stderr = log
 	p.start()
 	p.awaitStart()
@@ -334,7 +334,7 @@ func TestLastRecordsAreWritten(t *testing.T) {
 // An agent that cannot start prints its error after its log. If it cannot
 // print, it ends with the same status.
 func TestFailedStartEnds(t *testing.T) {
-	log := new(output)
+	log := new(testenv.Log)
 	for name, to := range testenv.SampleByName("read", map[string]func(p *process) io.Writer{
 		"read":      func(*process) io.Writer { return log },
 		"no reader": func(p *process) io.Writer { return p.brokenPipe() },

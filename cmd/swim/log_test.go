@@ -17,7 +17,7 @@ import (
 // device is an output that takes a number of bytes. Then it fails with err, or
 // blocks until it is repaired if err is nil.
 type device struct {
-	output
+	testenv.Log
 	err      error
 	repaired chan struct{}
 	repair   func()
@@ -33,10 +33,10 @@ func newDevice(room int, err error) *device {
 func (d *device) Write(p []byte) (int, error) {
 	select {
 	case <-d.repaired:
-		return d.output.Write(p)
+		return d.Log.Write(p)
 	default:
 	}
-	n, _ := d.output.Write(p[:min(len(p), d.room)])
+	n, _ := d.Log.Write(p[:min(len(p), d.room)])
 	if d.room -= n; n == len(p) {
 		return n, nil
 	}
@@ -44,7 +44,7 @@ func (d *device) Write(p []byte) (int, error) {
 		return n, d.err
 	}
 	<-d.repaired
-	_, _ = d.output.Write(p[n:])
+	_, _ = d.Log.Write(p[n:])
 	return len(p), nil
 }
 

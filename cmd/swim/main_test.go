@@ -1,35 +1,16 @@
 package main
 
 import (
-	"bytes"
 	"encoding/json"
 	"os"
 	"path/filepath"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/security"
 )
-
-// output is what a command has printed. Tests read it while the command runs.
-type output struct {
-	mu   sync.Mutex
-	text bytes.Buffer
-}
-
-func (o *output) Write(p []byte) (int, error) {
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	return o.text.Write(p)
-}
-
-func (o *output) String() string {
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	return o.text.String()
-}
 
 // A real agent serves its socket, and ends when it has left. It is alone, so
 // nothing depends on the speed of the machine.
@@ -45,7 +26,7 @@ func TestAgent(t *testing.T) {
 	if err := security.NewKeyring(key).Save(keys); err != nil {
 		t.Fatal(err)
 	}
-	ended, out := make(chan int, 1), new(output)
+	ended, out := make(chan int, 1), new(testenv.Log)
 	go func() {
 		ended <- run(t.Context(), []string{"agent", "-name", "ada", "-bind", "127.0.0.1:0", "-tag", "role=db", "-key-file", keys}, out, out)
 	}()
@@ -93,7 +74,7 @@ func TestExitStatus(t *testing.T) {
 		if len(args) > 0 && args[0] != "help" && args[0] != "nothing" {
 			args = append(args, "-socket", missing)
 		}
-		out := new(output)
+		out := new(testenv.Log)
 		if got := run(t.Context(), args, out, out); got != want {
 			t.Errorf("swim %s: exit %d, want %d: %s", line, got, want, out)
 		}
@@ -105,7 +86,7 @@ func TestExitStatus(t *testing.T) {
 
 // What a member announces cannot change what the terminal shows.
 func TestOutputHasNoControlCharacters(t *testing.T) {
-	out := new(output)
+	out := new(testenv.Log)
 	c := &call{out: out}
 	c.printf("%s\n", "a\x1b[2Jb\u009b1m\r")
 	c.printTable([]string{"a\x1b[2J\tb"})
@@ -116,7 +97,7 @@ func TestOutputHasNoControlCharacters(t *testing.T) {
 
 func TestJSONHasNoControlCharacters(t *testing.T) {
 	const text = "\x7f\u009b\u202e"
-	out := new(output)
+	out := new(testenv.Log)
 	c := &call{out: out, problems: out, json: true}
 	_ = c.print(text)
 	c.warn(text)

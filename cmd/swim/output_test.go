@@ -54,7 +54,7 @@ func TestNoTextForgesALine(t *testing.T) {
 		for _, separator := range []string{"\n", "\r", "\t", "\f", "\v", "\u0085", "\u2028", "\u2029", "\u202e", "\xff", "\x1b"} {
 			testenv.Virtual(t, func(t *testing.T) {
 				serveCommands(t, agentWith("x"+separator+"eva"))
-				out := new(output)
+				out := new(testenv.Log)
 				run(t.Context(), strings.Fields(line), out, out)
 				got := out.String()
 				if !strings.Contains(got, "eva") || strings.Contains(got, "\neva") || !utf8.ValidString(got) ||
@@ -124,7 +124,7 @@ func TestOutputThatFails(t *testing.T) {
 		for _, line := range []string{"events", "events -json", "members -watch", "members -json", "keys generate", "help"} {
 			for err, want := range map[error]int{syscall.EPIPE: 0, syscall.ENOSPC: exitNo} {
 				ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-				problems := new(output)
+				problems := new(testenv.Log)
 				got := run(ctx, strings.Fields(line), failingWriter{&os.PathError{Op: "write", Err: err}}, problems)
 				if got != want || ctx.Err() != nil || (problems.String() == "") != (want == 0) {
 					t.Errorf("swim %s with %v: exit %d, %v: %s", line, err, got, ctx.Err(), problems)

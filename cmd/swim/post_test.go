@@ -71,7 +71,7 @@ func follow[T any](t *testing.T, path string) (next func() *T, stream io.Closer)
 // background starts a command line, and returns a function that waits for its
 // exit status and output.
 func background(t *testing.T, args ...string) func() (int, string) {
-	out, ended := new(output), make(chan int, 1)
+	out, ended := new(testenv.Log), make(chan int, 1)
 	ctx, cancel := context.WithCancel(t.Context())
 	go func() { ended <- run(ctx, args, out, out) }()
 	synctest.Wait()

@@ -9,18 +9,19 @@ import (
 	"testing"
 
 	"github.com/swim-go/swim/internal/control"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/security"
 )
 
 // startAgent starts an agent without its sockets on the loopback interface, with
 // the arguments of configure. The command reload reaches it.
-func startAgent(t *testing.T, line, content string) (*agent, *output) {
+func startAgent(t *testing.T, line, content string) (*agent, *testenv.Log) {
 	t.Helper()
 	o, _, err := configure(t, "-bind 127.0.0.1:0 "+line, content)
 	if err != nil {
 		t.Fatal(err)
 	}
-	a, log := &agent{options: o}, new(output)
+	a, log := &agent{options: o}, new(testenv.Log)
 	a.log = slog.New(slog.NewTextHandler(log, &slog.HandlerOptions{Level: &a.level}))
 	cfg, _ := o.config(a.log)
 	if o.keyFile != "" {

@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"github.com/swim-go/swim/internal/control"
+	"github.com/swim-go/swim/internal/test/testenv"
 )
 
 // request sends "METHOD PATH BODY" to the socket.
@@ -119,7 +120,7 @@ func TestHosts(t *testing.T) {
 	} {
 		var allowed hosts
 		_ = allowed.Set(c.flag)
-		log, w := new(output), httptest.NewRecorder()
+		log, w := new(testenv.Log), httptest.NewRecorder()
 		h := allowed.guard(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, "members") }), slog.New(slog.NewTextHandler(log, nil)))
 		ctx := context.WithValue(t.Context(), http.LocalAddrContextKey, &net.TCPAddr{IP: net.ParseIP(c.local)})
 		for range 2 {

@@ -2,8 +2,6 @@ package main
 
 import (
 	"context"
-	"crypto/ed25519"
-	"crypto/rand"
 	"crypto/tls"
 	"crypto/x509"
 	"encoding/pem"
@@ -21,22 +19,19 @@ import (
 // or is NAME itself.
 func issue(t *testing.T, name, authority string, change func(*x509.Certificate)) {
 	t.Helper()
-	public, private, _ := ed25519.GenerateKey(nil)
 	c := &x509.Certificate{DNSNames: []string{name}, NotAfter: time.Now().Add(time.Hour), IsCA: name == authority, BasicConstraintsValid: true}
 	c.Subject.CommonName = name
 	if change != nil {
 		change(c)
 	}
-	signer := tls.Certificate{Leaf: c, PrivateKey: private}
+	var signer *tls.Certificate
 	if name != authority {
-		signer, _ = tls.LoadX509KeyPair(authority+".crt", authority+".key")
+		pair, _ := tls.LoadX509KeyPair(authority+".crt", authority+".key")
+		signer = &pair
 	}
-	signed, err := x509.CreateCertificate(rand.Reader, c, signer.Leaf, public, signer.PrivateKey)
-	if err != nil {
-		t.Fatal(err)
-	}
-	key, _ := x509.MarshalPKCS8PrivateKey(private)
-	writeFile(t, name+".crt", string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: signed})))
+	signed := testenv.Sign(c, signer)
+	key, _ := x509.MarshalPKCS8PrivateKey(signed.PrivateKey)
+	writeFile(t, name+".crt", string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: signed.Leaf.Raw})))
 	writeFile(t, name+".key", string(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: key})))
 }
 

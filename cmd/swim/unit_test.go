@@ -54,7 +54,7 @@ func TestDeployedFlagsExist(t *testing.T) {
 	} {
 		found := 0
 		for _, line := range allMatches(t, readDeployed(t, file), pattern) {
-			command, help := allMatches(t, line, `^(\w+)`)[0], new(output)
+			command, help := allMatches(t, line, `^(\w+)`)[0], new(testenv.Log)
 			if status := run(t.Context(), []string{command, "-h"}, help, help); status != 0 {
 				t.Errorf("%s: swim %s -h: exit status %d", file, command, status)
 			}

@@ -3,13 +3,10 @@ package status
 import (
 	"cmp"
 	"context"
-	"crypto/ed25519"
-	"crypto/rand"
 	"crypto/tls"
 	"crypto/x509"
 	"fmt"
 	"log/slog"
-	"math/big"
 	"net"
 	"net/http/httptrace"
 	"net/netip"
@@ -148,20 +145,12 @@ func (s *site) listen(c *setup) swim.Transport {
 // certify returns a certificate for a name. Without a signer it is an
 // authority.
 func (s *site) certify(name string, signer *tls.Certificate) tls.Certificate {
-	public, private, err := ed25519.GenerateKey(nil)
-	s.check(err)
 	template := &x509.Certificate{
-		SerialNumber: big.NewInt(1), DNSNames: []string{name}, NotAfter: time.Now().Add(cmp.Or(s.validity, 24*time.Hour)),
+		DNSNames: []string{name}, NotAfter: time.Now().Add(cmp.Or(s.validity, 24*time.Hour)),
 		IsCA: signer == nil, BasicConstraintsValid: true,
 	}
-	if template.Subject.CommonName = name; signer == nil {
-		signer = &tls.Certificate{Leaf: template, PrivateKey: private}
-	}
-	der, err := x509.CreateCertificate(rand.Reader, template, signer.Leaf, public, signer.PrivateKey)
-	s.check(err)
-	leaf, err := x509.ParseCertificate(der)
-	s.check(err)
-	return tls.Certificate{Certificate: [][]byte{der}, PrivateKey: private, Leaf: leaf}
+	template.Subject.CommonName = name
+	return testenv.Sign(template, signer)
 }
 
 // filtered is a host behind the firewall of its site.

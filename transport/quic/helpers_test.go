@@ -2,17 +2,13 @@ package quic
 
 import (
 	"context"
-	"crypto/ecdsa"
-	"crypto/elliptic"
-	"crypto/rand"
 	"crypto/tls"
-	"crypto/x509"
-	"crypto/x509/pkix"
 	"net"
 	"os"
 	"testing"
 	"time"
 
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/transport"
 )
 
@@ -30,35 +26,19 @@ func must[T any](v T, err error) T {
 	return v
 }
 
-// authority issues certificates. They all have its key.
-type authority struct {
-	key *ecdsa.PrivateKey
-	own *x509.Certificate
-}
+// authority issues certificates.
+type authority struct{ own tls.Certificate }
 
 var trusted = newAuthority()
 
-func newAuthority() authority {
-	key := must(ecdsa.GenerateKey(elliptic.P256(), rand.Reader))
-	own := &x509.Certificate{
-		Subject: pkix.Name{CommonName: "authority"}, NotAfter: time.Now().Add(24 * time.Hour),
-		IsCA: true, BasicConstraintsValid: true, KeyUsage: x509.KeyUsageCertSign,
-	}
-	return authority{key, must(x509.ParseCertificate(must(x509.CreateCertificate(rand.Reader, own, own, key.Public(), key))))}
-}
+func newAuthority() authority { return authority{testenv.Authority()} }
 
 func (a authority) issue(life time.Duration, names ...string) []tls.Certificate {
-	der := must(x509.CreateCertificate(rand.Reader, &x509.Certificate{
-		DNSNames: names, NotAfter: time.Now().Add(life),
-		ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth},
-	}, a.own, a.key.Public(), a.key))
-	return []tls.Certificate{{Certificate: [][]byte{der}, PrivateKey: a.key}}
+	return []tls.Certificate{testenv.Sign(testenv.Member(life, names...), &a.own)}
 }
 
 func (a authority) config(names ...string) *tls.Config {
-	roots := x509.NewCertPool()
-	roots.AddCert(a.own)
-	return &tls.Config{RootCAs: roots, Certificates: a.issue(2*time.Hour, names...)}
+	return testenv.TLS(testenv.Member(2*time.Hour, names...), &a.own)
 }
 
 // clientConfig returns the configuration for a client that is no Transport.
@@ -136,11 +116,7 @@ func silentSocket(t *testing.T, addr string) *net.UDPConn {
 
 func await(t *testing.T, description string, condition func() bool) {
 	t.Helper()
-	for end, tick := time.Now().Add(patience), time.Tick(2*time.Millisecond); !condition(); <-tick {
-		if time.Now().After(end) {
-			t.Fatalf("not within %v: %s", patience, description)
-		}
-	}
+	testenv.Eventually(t, patience, 2*time.Millisecond, description, condition)
 }
 
 func write(t *testing.T, from *Transport, to, text string) {

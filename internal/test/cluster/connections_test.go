@@ -1,13 +1,7 @@
 package cluster_test
 
 import (
-	"cmp"
-	"crypto/ecdsa"
-	"crypto/elliptic"
-	"crypto/rand"
 	"crypto/tls"
-	"crypto/x509"
-	"math/big"
 	"testing"
 	"time"
 
@@ -19,49 +13,14 @@ import (
 // authority signs certificates.
 type authority struct {
 	testing.TB
-	cert *x509.Certificate
-	key  *ecdsa.PrivateKey
+	cert tls.Certificate
 }
 
-func newAuthority(t testing.TB) *authority {
-	t.Helper()
-	a := &authority{TB: t}
-	a.cert, a.key = a.issue(&x509.Certificate{IsCA: true, BasicConstraintsValid: true, KeyUsage: x509.KeyUsageCertSign})
-	return a
-}
-
-func (a *authority) issue(c *x509.Certificate) (*x509.Certificate, *ecdsa.PrivateKey) {
-	a.Helper()
-	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
-	if err != nil {
-		a.Fatal(err)
-	}
-	c.SerialNumber = big.NewInt(1)
-	c.NotBefore, c.NotAfter = time.Now().Add(-time.Hour), cmp.Or(c.NotAfter, time.Now().Add(time.Hour))
-	parent, signer := a.cert, a.key
-	if parent == nil {
-		parent, signer = c, key
-	}
-	der, err := x509.CreateCertificate(rand.Reader, c, parent, &key.PublicKey, signer)
-	if err != nil {
-		a.Fatal(err)
-	}
-	if c, err = x509.ParseCertificate(der); err != nil {
-		a.Fatal(err)
-	}
-	return c, key
-}
+func newAuthority(t testing.TB) *authority { return &authority{t, testenv.Authority()} }
 
 // config has a certificate of that name, which expires after life.
 func (a *authority) config(name string, life time.Duration) *tls.Config {
-	a.Helper()
-	cert, key := a.issue(&x509.Certificate{
-		DNSNames: []string{name}, KeyUsage: x509.KeyUsageDigitalSignature, NotAfter: time.Now().Add(life),
-		ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth},
-	})
-	pool := x509.NewCertPool()
-	pool.AddCert(a.cert)
-	return &tls.Config{Certificates: []tls.Certificate{{Certificate: [][]byte{cert.Raw}, PrivateKey: key}}, RootCAs: pool}
+	return testenv.TLS(testenv.Member(life, name), &a.cert)
 }
 
 // listen opens a TLS transport with a certificate of that name.

@@ -1,4 +1,6 @@
-// Package testenv has what the tests of all packages share.
+// Package testenv has what the tests of all packages share: levels of effort,
+// seeds, waiting, log capture and certificates. Tests inside every package
+// import it, so it imports only the standard library.
 //
 // # Effort
 //

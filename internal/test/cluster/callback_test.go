@@ -78,7 +78,7 @@ func TestNoCallbackIsTheLast(t *testing.T) {
 					if name == "Merge" { // whose next call is that of the next join
 						d.first = 1
 					}
-					var out lines
+					var out testenv.Log
 					a := n.start("a", with(d), func(c *swim.Config) {
 						c.Discover, c.Admit, c.Merge = d.discover, d.admit, d.merge
 						c.Timing.SeedInterval = time.Second
@@ -96,7 +96,7 @@ func TestNoCallbackIsTheLast(t *testing.T) {
 					if got := a.Stats(); got.Drops.Panics != 1 || got.Alive != 2 || a.Err() != nil {
 						t.Errorf("%d panics counted, %d members alive, %v", got.Drops.Panics, got.Alive, a.Err())
 					}
-					if want := map[string]string{"Goexit": "ended its goroutine", "panic": "panicked"}[how]; name != "Logger" && out.count(want) == 0 {
+					if want := map[string]string{"Goexit": "ended its goroutine", "panic": "panicked"}[how]; name != "Logger" && out.Count(want) == 0 {
 						t.Errorf("the log does not say %q", want)
 					}
 				})
@@ -107,12 +107,12 @@ func TestNoCallbackIsTheLast(t *testing.T) {
 
 // both writes to two writers.
 type both struct {
-	*lines
+	*testenv.Log
 	to *trapped
 }
 
 func (b both) Write(p []byte) (int, error) {
-	_, _ = b.lines.Write(p)
+	_, _ = b.Log.Write(p)
 	return b.to.Write(p)
 }
 

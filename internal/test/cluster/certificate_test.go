@@ -17,7 +17,7 @@ import (
 func TestExpiredCertificateIsLogged(t *testing.T) {
 	testenv.Slow(t)
 	t.Parallel()
-	ca, logA, logB := newAuthority(t), new(lines), new(lines)
+	ca, logA, logB := newAuthority(t), new(testenv.Log), new(testenv.Log)
 	brief := func(c *transport.TLSConfig) { c.MaxAge = 200 * time.Millisecond }
 	own := ca.listen("b", brief)
 	a := start(t, swim.Config{Name: "a", Transport: ca.listen("a", brief), Logger: slog.New(slog.NewTextHandler(logA, nil))})
@@ -26,7 +26,7 @@ func TestExpiredCertificateIsLogged(t *testing.T) {
 		t.Fatal(err)
 	}
 	for end := time.Now().Add(time.Minute); ; time.Sleep(20 * time.Millisecond) {
-		named, expired, told := logA.count(`certificate of \"b\"`), logA.count("has expired"), logB.count("expired certificate")
+		named, expired, told := logA.Count(`certificate of \"b\"`), logA.Count("has expired"), logB.Count("expired certificate")
 		if named > 0 && expired > 0 && told > 0 {
 			return
 		}

@@ -4,9 +4,7 @@ import (
 	"errors"
 	"net"
 	"runtime"
-	"slices"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
@@ -170,25 +168,6 @@ func TestAdvertise(t *testing.T) {
 			t.Errorf("advertises %q for %q, want %q and a port", got, advertise, want)
 		}
 	}
-}
-
-// lines collects log records.
-type lines struct {
-	mu   sync.Mutex
-	text []string
-}
-
-func (l *lines) Write(p []byte) (int, error) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	l.text = append(l.text, string(p))
-	return len(p), nil
-}
-
-func (l *lines) count(s string) int {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return len(slices.DeleteFunc(slices.Clone(l.text), func(line string) bool { return !strings.Contains(line, s) }))
 }
 
 // nopSealer seals nothing, and is there.

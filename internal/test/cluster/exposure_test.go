@@ -10,6 +10,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/swim-go/swim"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/interop"
 	"github.com/swim-go/swim/transport"
 )
@@ -25,15 +26,15 @@ func TestOpenNodeWarnsOnce(t *testing.T) {
 		{swim.Config{Bind: "0.0.0.0:0"}, 1},
 		{swim.Config{Bind: ":0"}, 1},
 	} {
-		var out lines
+		var out testenv.Log
 		test.cfg.Logger = hclog.New(&hclog.LoggerOptions{Output: &out, Level: hclog.Info})
 		node := start(t, test.cfg)
 		_ = node.Close()
 		deadline := time.Now().Add(patience)
-		for out.count("node closed") == 0 && time.Now().Before(deadline) {
+		for out.Count("node closed") == 0 && time.Now().Before(deadline) {
 			runtime.Gosched()
 		}
-		if got := out.count("Sealer"); got != test.want {
+		if got := out.Count("Sealer"); got != test.want {
 			t.Errorf("bound to %s, warned %d times, want %d", test.cfg.Bind, got, test.want)
 		}
 	}
@@ -48,8 +49,8 @@ type claiming struct {
 func (t claiming) Addr() string { return t.addr() }
 
 // startLogged starts a node on a transport, and returns its log.
-func (n network) startLogged(tr swim.Transport, configure ...func(*swim.Config)) *lines {
-	out := new(lines)
+func (n network) startLogged(tr swim.Transport, configure ...func(*swim.Config)) *testenv.Log {
+	out := new(testenv.Log)
 	n.start("unused", append(configure, func(c *swim.Config) {
 		c.Name, c.Transport, c.Logger = "a", tr, hclog.New(&hclog.LoggerOptions{Output: out})
 	})...)
@@ -74,7 +75,7 @@ func TestOpenNodeWarnsOverAnyTransport(t *testing.T) {
 			bubble(t, func(t *testing.T, n network) {
 				out := n.startLogged(claiming{n.listen("a"), func() string { return addr }})
 				n.pass(time.Minute)
-				if got := out.count("no Sealer"); got != want {
+				if got := out.Count("no Sealer"); got != want {
 					t.Errorf("warned %d times, want %d", got, want)
 				}
 			})
@@ -87,8 +88,8 @@ func TestOpenNodeWarnsOfUnknownNotations(t *testing.T) {
 	for addr, want := range map[string]int{"swim.nodes.a": 1, "/run/a": 0, "@a": 0, "a.sock": 0, "unix:a": 0} {
 		bubble(t, func(t *testing.T, n network) {
 			out := n.startLogged(claiming{disclaiming{forwarding{n.listen("a")}}, func() string { return addr }})
-			if n.pass(time.Second); out.count("no Sealer") != want {
-				t.Errorf("%s: warned %d times, want %d", addr, out.count("no Sealer"), want)
+			if n.pass(time.Second); out.Count("no Sealer") != want {
+				t.Errorf("%s: warned %d times, want %d", addr, out.Count("no Sealer"), want)
 			}
 		})
 	}
@@ -98,8 +99,8 @@ func TestOpenNodeWarnsBehindAProxy(t *testing.T) {
 	bubble(t, func(t *testing.T, n network) {
 		local := claiming{n.listen("a"), func() string { return "127.0.0.1:8080" }}
 		out := n.startLogged(local, func(c *swim.Config) { c.Advertise = "192.0.2.1:80" })
-		if n.pass(time.Second); out.count("no Sealer") != 1 {
-			t.Errorf("warned %d times", out.count("no Sealer"))
+		if n.pass(time.Second); out.Count("no Sealer") != 1 {
+			t.Errorf("warned %d times", out.Count("no Sealer"))
 		}
 	})
 }
@@ -120,13 +121,13 @@ func TestOpenNodeWarnsWhenTheNetworkComesUp(t *testing.T) {
 				var addr atomic.Value
 				addr.Store("127.0.0.1:7946")
 				out := n.startLogged(claiming{n.listen("a"), func() string { return addr.Load().(string) }}, test.configure)
-				if n.pass(time.Minute); out.count("no Sealer") != 0 {
+				if n.pass(time.Minute); out.Count("no Sealer") != 0 {
 					t.Error("warned without a network")
 				}
 				for _, next := range []string{"192.0.2.1:7946", "192.0.2.2:7946", "127.0.0.1:7946", "192.0.2.1:7946"} {
 					addr.Store(next)
 					n.pass(time.Minute)
-					if got := out.count("no Sealer"); got != test.want {
+					if got := out.Count("no Sealer"); got != test.want {
 						t.Errorf("at %s, warned %d times in all, want %d", next, got, test.want)
 					}
 				}
@@ -161,7 +162,7 @@ func TestOpenNodeWarnsUnlessItsTransportProtectsIt(t *testing.T) {
 			bubble(t, func(t *testing.T, n network) {
 				out := n.startLogged(test.wrap(n.listen("192.0.2.1:7946")))
 				n.pass(time.Minute)
-				if got := out.count("no Sealer"); got != test.want {
+				if got := out.Count("no Sealer"); got != test.want {
 					t.Errorf("warned %d times, want %d", got, test.want)
 				}
 			})
@@ -185,12 +186,12 @@ func TestOpenNodeWarnsOverSockets(t *testing.T) {
 		if netip.MustParseAddrPort(tr.Addr()).Addr().IsLoopback() {
 			t.Skip("this host has no network")
 		}
-		var out lines
+		var out testenv.Log
 		_ = start(t, swim.Config{Transport: tr, Logger: hclog.New(&hclog.LoggerOptions{Output: &out})}).Close()
-		for deadline := time.Now().Add(patience); out.count("node closed") == 0 && time.Now().Before(deadline); {
+		for deadline := time.Now().Add(patience); out.Count("node closed") == 0 && time.Now().Before(deadline); {
 			runtime.Gosched()
 		}
-		if got := out.count("no Sealer"); got != 1 {
+		if got := out.Count("no Sealer"); got != 1 {
 			t.Errorf("%s: warned %d times", name, got)
 		}
 	}
@@ -209,8 +210,8 @@ func TestOpenGuestWarns(t *testing.T) {
 		bubble(t, func(t *testing.T, n network) {
 			test.cfg.Sockets = n.listen("192.0.2.1:7946")
 			out := n.startLogged(opened(interop.Listen(test.cfg)))
-			if n.pass(time.Second); out.count("no Sealer") != test.want {
-				t.Errorf("%s: warned %d times, want %d", name, out.count("no Sealer"), test.want)
+			if n.pass(time.Second); out.Count("no Sealer") != test.want {
+				t.Errorf("%s: warned %d times, want %d", name, out.Count("no Sealer"), test.want)
 			}
 		})
 	}

@@ -207,8 +207,8 @@ func TestWrongIdentityIsLogged(t *testing.T) {
 		out := n.startLogged(identified{n.listen("from a")})
 		b := n.start("unused too", func(c *swim.Config) { c.Name, c.Transport = "b", identified{n.listen("from c")} })
 		_ = b.Join(t.Context(), "from a")
-		if n.pass(time.Second); out.count(`\"c\" instead of \"b\"`) == 0 {
-			t.Errorf("the log of a: %q", out.text)
+		if n.pass(time.Second); out.Count(`\"c\" instead of \"b\"`) == 0 {
+			t.Errorf("the log of a: %q", out)
 		}
 	})
 }

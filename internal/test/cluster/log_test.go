@@ -17,6 +17,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/swim-go/swim"
+	"github.com/swim-go/swim/internal/test/testenv"
 )
 
 // A *slog.Logger and an hclog.Logger are Loggers as they are, and get the same
@@ -85,18 +86,18 @@ func (b blocked) Write(p []byte) (int, error) {
 }
 
 // slow is the output of a Logger that takes a while for each line.
-type slow struct{ *lines }
+type slow struct{ *testenv.Log }
 
 func (s slow) Write(p []byte) (int, error) {
 	pause(time.Millisecond)
-	return s.lines.Write(p)
+	return s.Log.Write(p)
 }
 
 // The changes of members are logged, also while other records come faster than the Logger
 // writes them.
 func TestChangesAreLoggedAmongManyRecords(t *testing.T) {
 	bubble(t, func(t *testing.T, n network) {
-		out := slow{new(lines)}
+		out := slow{new(testenv.Log)}
 		a := n.start("a", func(c *swim.Config) {
 			c.Logger = hclog.New(&hclog.LoggerOptions{Output: out, Level: hclog.Debug})
 		})
@@ -112,7 +113,7 @@ func TestChangesAreLoggedAmongManyRecords(t *testing.T) {
 		n.pass(time.Second)
 		n.join(n.start("b"), "a")
 		n.pass(2 * time.Second)
-		if out.count("member joined: name=b") != 1 {
+		if out.Count("member joined: name=b") != 1 {
 			t.Error("a member has joined, and no record says so")
 		}
 		cancel()

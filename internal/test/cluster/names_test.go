@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/transport"
 )
 
@@ -101,10 +102,10 @@ func TestWrappedTLSChecksNamesInPackets(t *testing.T) {
 		"altered, renamed": {func(s *transport.TLS) swim.Transport { return renaming{reversing{s}} }, unchecked},
 	} {
 		t.Run(name, func(t *testing.T) {
-			var out lines
+			var out testenv.Log
 			a := start(t, swim.Config{Name: "a", Transport: test.wrap(ca.listen("a")), Logger: slog.New(slog.NewTextHandler(&out, nil))})
 			start(t, swim.Config{Name: "b", Transport: packets{test.wrap(ca.listen("mallory"))}, Seeds: []string{a.Local().Addr}})
-			for end := time.Now().Add(patience); out.count(test.logs) == 0; time.Sleep(time.Millisecond) {
+			for end := time.Now().Add(patience); out.Count(test.logs) == 0; time.Sleep(time.Millisecond) {
 				if time.Now().After(end) {
 					t.Fatalf("the log lacks %q", test.logs)
 				}
@@ -112,7 +113,7 @@ func TestWrappedTLSChecksNamesInPackets(t *testing.T) {
 			if err := start(t, swim.Config{Name: "c", Transport: packets{test.wrap(ca.listen("c"))}}).Join(t.Context(), a.Local().Addr); err != nil {
 				t.Error(err)
 			}
-			if _, joined := a.Member("b"); test.logs == rejected && (joined || out.count(unchecked) > 0) {
+			if _, joined := a.Member("b"); test.logs == rejected && (joined || out.Count(unchecked) > 0) {
 				t.Errorf("names are not checked; mallory has joined as b: %v", joined)
 			}
 		})

@@ -79,16 +79,16 @@ func opened[T swim.Transport](t T, err error) T {
 
 // warningsOf starts and closes a node, and returns its warnings.
 func warningsOf(t *testing.T, cfg swim.Config) string {
-	var out lines
+	var out testenv.Log
 	cfg.Logger = hclog.New(&hclog.LoggerOptions{Output: &out})
 	if cfg.Transport == nil {
 		cfg.Bind = "127.0.0.1:0"
 	}
 	_ = start(t, cfg).Close()
-	for deadline := time.Now().Add(patience); out.count("node closed") == 0 && time.Now().Before(deadline); {
+	for deadline := time.Now().Add(patience); out.Count("node closed") == 0 && time.Now().Before(deadline); {
 		time.Sleep(time.Millisecond)
 	}
-	return strings.Join(slices.DeleteFunc(out.text, func(line string) bool { return !strings.Contains(line, "[WARN]") }), "")
+	return strings.Join(slices.DeleteFunc(strings.SplitAfter(out.String(), "\n"), func(line string) bool { return !strings.Contains(line, "[WARN]") }), "")
 }
 
 func TestStartNamesHiddenMethods(t *testing.T) {
@@ -280,8 +280,8 @@ func TestHiddenPeerIdentityIsExplained(t *testing.T) {
 		if err := b.Join(t.Context(), "from a"); err == nil {
 			t.Error("b joined")
 		}
-		if n.pass(time.Second); out.count("PeerIdentity") != 1 {
-			t.Errorf("the log of a: %q", out.text)
+		if n.pass(time.Second); out.Count("PeerIdentity") != 1 {
+			t.Errorf("the log of a: %q", out)
 		}
 		if err := c.Join(t.Context(), "from b"); err == nil || !strings.Contains(err.Error(), "PeerIdentity") {
 			t.Errorf("Join: %v", err)
@@ -293,8 +293,8 @@ func TestUncheckedPacketsAreLogged(t *testing.T) {
 	bubble(t, func(t *testing.T, n network) {
 		out := n.startLogged(disclaiming{forwarding{identified{n.listen("from a")}}})
 		n.join(n.start("unused too", func(c *swim.Config) { c.Name, c.Transport = "b", identified{n.listen("from b")} }), "from a")
-		if n.pass(time.Minute); out.count("ReadPacketIdentity") != 1 {
-			t.Errorf("the log of a: %q", out.text)
+		if n.pass(time.Minute); out.Count("ReadPacketIdentity") != 1 {
+			t.Errorf("the log of a: %q", out)
 		}
 	})
 }

@@ -2,13 +2,17 @@ package quic
 
 import (
 	"context"
+	"crypto/ecdsa"
+	"crypto/elliptic"
+	"crypto/rand"
 	"crypto/tls"
+	"crypto/x509"
+	"crypto/x509/pkix"
 	"net"
 	"os"
 	"testing"
 	"time"
 
-	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/transport"
 )
 
@@ -26,19 +30,35 @@ func must[T any](v T, err error) T {
 	return v
 }
 
-// authority issues certificates.
-type authority struct{ own tls.Certificate }
+// authority issues certificates. They all have its key.
+type authority struct {
+	key *ecdsa.PrivateKey
+	own *x509.Certificate
+}
 
 var trusted = newAuthority()
 
-func newAuthority() authority { return authority{testenv.Authority()} }
+func newAuthority() authority {
+	key := must(ecdsa.GenerateKey(elliptic.P256(), rand.Reader))
+	own := &x509.Certificate{
+		Subject: pkix.Name{CommonName: "authority"}, NotAfter: time.Now().Add(24 * time.Hour),
+		IsCA: true, BasicConstraintsValid: true, KeyUsage: x509.KeyUsageCertSign,
+	}
+	return authority{key, must(x509.ParseCertificate(must(x509.CreateCertificate(rand.Reader, own, own, key.Public(), key))))}
+}
 
 func (a authority) issue(life time.Duration, names ...string) []tls.Certificate {
-	return []tls.Certificate{testenv.Sign(testenv.Member(life, names...), &a.own)}
+	der := must(x509.CreateCertificate(rand.Reader, &x509.Certificate{
+		DNSNames: names, NotAfter: time.Now().Add(life),
+		ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth},
+	}, a.own, a.key.Public(), a.key))
+	return []tls.Certificate{{Certificate: [][]byte{der}, PrivateKey: a.key}}
 }
 
 func (a authority) config(names ...string) *tls.Config {
-	return testenv.TLS(testenv.Member(2*time.Hour, names...), &a.own)
+	roots := x509.NewCertPool()
+	roots.AddCert(a.own)
+	return &tls.Config{RootCAs: roots, Certificates: a.issue(2*time.Hour, names...)}
 }
 
 // clientConfig returns the configuration for a client that is no Transport.
@@ -116,7 +136,11 @@ func silentSocket(t *testing.T, addr string) *net.UDPConn {
 
 func await(t *testing.T, description string, condition func() bool) {
 	t.Helper()
-	testenv.Eventually(t, patience, 2*time.Millisecond, description, condition)
+	for end, tick := time.Now().Add(patience), time.Tick(2*time.Millisecond); !condition(); <-tick {
+		if time.Now().After(end) {
+			t.Fatalf("not within %v: %s", patience, description)
+		}
+	}
 }
 
 func write(t *testing.T, from *Transport, to, text string) {

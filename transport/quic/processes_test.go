@@ -5,8 +5,6 @@ package quic
 import (
 	"bufio"
 	"context"
-	"crypto/ecdsa"
-	"crypto/tls"
 	"crypto/x509"
 	"fmt"
 	"io"
@@ -39,7 +37,7 @@ func work(spec string) {
 	var name, bind, seed string
 	var key, own []byte
 	must(fmt.Sscanf(spec, "%q %q %q %x %x", &name, &bind, &seed, &key, &own))
-	a := authority{tls.Certificate{PrivateKey: must(x509.ParseECPrivateKey(key)), Leaf: must(x509.ParseCertificate(own))}}
+	a := authority{must(x509.ParseECPrivateKey(key)), must(x509.ParseCertificate(own))}
 	tr := must(Listen(Config{Bind: bind, TLS: a.config(name)}))
 	fmt.Println("listens", tr.Addr())
 	node := must(swim.Start(swim.Config{
@@ -67,7 +65,7 @@ type process struct {
 func startProcess(t *testing.T, name, bind, seed string) *process {
 	p := &process{Cmd: exec.Command(must(os.Executable())), name: name, events: make(map[string]string)}
 	p.Env = append(os.Environ(), fmt.Sprintf("%s=%q %q %q %x %x", workerVariable, name, bind, seed,
-		must(x509.MarshalECPrivateKey(trusted.own.PrivateKey.(*ecdsa.PrivateKey))), trusted.own.Leaf.Raw))
+		must(x509.MarshalECPrivateKey(trusted.key)), trusted.own.Raw))
 	p.input, p.Stderr = must(p.StdinPipe()), os.Stderr
 	lines := bufio.NewScanner(must(p.StdoutPipe()))
 	must(0, p.Start())

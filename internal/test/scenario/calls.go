@@ -34,6 +34,13 @@ func (r *run) call(p *process, s *step) {
 			r.locked(func() { c.answers = all })
 			r.finish(c, nil)
 		})
+	case join:
+		c, seeds := r.begin(p, "Join", 0), r.addresses(s.b...)
+		r.background.Go(func() { r.finish(c, p.node.Join(ctx, seeds...)) })
+	case ready:
+		c := r.begin(p, "Ready", 0)
+		ctx, cancel := context.WithTimeout(ctx, callLimits[c.method])
+		r.background.Go(func() { r.finish(c, p.node.Ready(ctx)); cancel() })
 	case dismiss:
 		r.dismissFailed(p)
 	case send:

@@ -31,6 +31,9 @@ type history struct {
 	processes []*record
 	calls     []*call
 
+	unmet  string                  // the first expect or await step that failed
+	waited map[*step]time.Duration // in each await step
+
 	healed       time.Duration // the end of the last step
 	split        bool          // some processes had no address of the others then
 	disagreement string        // a difference between the views that outlasted its bound

@@ -81,7 +81,7 @@ func (l layers) felt(all links) links {
 	for _, from := range all {
 		for i, to := range from {
 			if l.overTCP() {
-				from[i] = link{noPackets: to.noStreams, noStreams: to.noStreams, delay: to.delay}
+				from[i] = link{noPackets: to.noStreams, noStreams: to.noStreams, noRoute: to.noRoute, delay: to.delay}
 			} else if l["transport"] == "packets" { // no stream makes up for a lost packet
 				from[i].noStreams = to.noPackets || to.loss > 0 || to.mtu > 0
 			}

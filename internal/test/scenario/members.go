@@ -76,13 +76,16 @@ func (h *history) failuresOfLiving() iter.Seq2[*record, *event] {
 	return func(yield func(*record, *event) bool) {
 		for _, p := range h.processes {
 			for i := range p.events {
-				e := &p.events[i]
-				if (e.Kind == swim.EventFailed || isDismissal(e.Reason)) && e.about != nil && e.about.life.has(e.at) && p.life.has(e.at) && !yield(p, e) {
+				if e := &p.events[i]; p.failsLiving(e) && !yield(p, e) {
 					return
 				}
 			}
 		}
 	}
+}
+
+func (p *record) failsLiving(e *event) bool {
+	return (e.Kind == swim.EventFailed || isDismissal(e.Reason)) && e.about != nil && e.about.life.has(e.at) && p.life.has(e.at)
 }
 
 func describeFailure(p *record, e *event) string {

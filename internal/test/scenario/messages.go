@@ -17,6 +17,7 @@ const smallPayload = 200
 var callLimits = map[string]time.Duration{
 	"Send": 30 * time.Second, "Ask": 15 * time.Second, "Leave": 5 * time.Second, "Close": time.Second,
 	"SetMeta": time.Second, "Broadcast": time.Second, "Dismiss": time.Second,
+	"Join": time.Minute, "Ready": 10 * time.Second, // Ready has a ctx that ends then
 }
 
 // index returns the position of the first receipt of a call, or -1.

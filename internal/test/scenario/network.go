@@ -6,6 +6,7 @@ import (
 	"math/rand/v2"
 	"net"
 	"sync"
+	"syscall"
 	"time"
 
 	"github.com/swim-go/swim/transport"
@@ -14,8 +15,9 @@ import (
 // link has the faults of one direction between two places.
 type link struct {
 	noPackets, noStreams bool
-	loss                 int // in percent
-	mtu                  int // or 0
+	noRoute              bool // the sender gets an error
+	loss                 int  // in percent
+	mtu                  int  // or 0
 	delay                time.Duration
 }
 
@@ -24,6 +26,8 @@ func (l link) with(s *step) link {
 	switch s.kind {
 	case cut, oneWay:
 		l.noPackets, l.noStreams = true, true
+	case noRoute:
+		l.noPackets, l.noStreams, l.noRoute = true, true, true
 	case noPackets:
 		l.noPackets = true
 	case noStreams:
@@ -55,7 +59,7 @@ func newLinks(places int, faults []*step) links {
 				if a == b {
 					continue
 				}
-				if all[a][b] = all[a][b].with(s); s.kind != oneWay {
+				if all[a][b] = all[a][b].with(s); s.kind != oneWay && s.kind != noRoute {
 					all[b][a] = all[b][a].with(s)
 				}
 			}
@@ -66,9 +70,9 @@ func newLinks(places int, faults []*step) links {
 
 // host is an address at a place.
 type host struct {
-	addr  string
-	place int
-	down  bool // guarded by network.mu
+	addr            string
+	place           int
+	down, unplugged bool // guarded by network.mu
 }
 
 // network adds faults to a network in memory, which only carries and delays.
@@ -148,7 +152,7 @@ func (n *network) newHost(place int) (h *host) {
 // between returns the link between two hosts. The caller holds n.mu.
 func (n *network) between(from, to *host) link {
 	if to == nil || from.down || to.down {
-		return link{noPackets: true, noStreams: true}
+		return link{noPackets: true, noStreams: true, noRoute: to != nil && (to.down && to.unplugged || n.links[from.place][to.place].noRoute)}
 	}
 	return n.links[from.place][to.place]
 }
@@ -185,6 +189,9 @@ func (s *socket) WritePacket(p []byte, to string) error {
 	l := n.between(s.host, n.hosts[to])
 	lost := l.noPackets || l.mtu > 0 && len(p) > l.mtu || l.loss > 0 && n.rng.IntN(100) < l.loss
 	n.mu.Unlock()
+	if l.noRoute {
+		return fmt.Errorf("sending to %s: %w", to, syscall.EHOSTUNREACH)
+	}
 	if lost {
 		return nil
 	}
@@ -196,8 +203,11 @@ func (s *socket) DialStream(ctx context.Context, to string) (net.Conn, error) {
 	n.mu.Lock()
 	n.sent++
 	for peer := n.hosts[to]; !s.closed && (n.between(s.host, peer).noStreams || n.between(peer, s.host).noStreams); {
-		changed := n.changed
+		changed, unrouted := n.changed, n.between(s.host, peer).noRoute
 		n.mu.Unlock()
+		if unrouted {
+			return nil, fmt.Errorf("opening a stream to %s: %w", to, syscall.EHOSTUNREACH)
+		}
 		select {
 		case <-changed:
 		case <-ctx.Done():

@@ -31,16 +31,45 @@
 //	-run TestRandom -seed 17 -promise majority-ends
 //	-run TestRandom -v -plan 'nodes=3; 1s one-way a=0 b=1-2 for=20s'
 //
+// # Stored plans
+//
+// TestPlans runs the files in testdata, and TestMatrix the plans of [Case]. Two
+// steps state what a plan expects of the last process of each place at a:
+//
+//	9s expect a=0 for=1m majority=0       now, and throughout a minute
+//	9s await a=0 b=1-2 for=30s failed=2   within 30 s
+//
+// The clock of the plan stands still during await, so later steps and the ends
+// of faults wait too. A condition is x=n, x<=n, x>=n, or x for x>=1. x is a
+// quantity or a sum, such as heard+missed. +x is its growth during the step.
+// With b, only the processes of those places are counted. x/text only counts
+// members and events whose reason contains text, with _ for a space.
+//
+//	alive, suspect, failed, left  other members in that state; known: in any
+//	on-joined, on-isolated, ...   events of that kind; events: of any
+//	false-failures                reports of running processes as failed
+//	missed-leaves                 members not listed as left, whose Leave succeeded
+//	heard, missed                 broadcasts
+//	open, unconfirmed, errors     calls: pending, with ErrUnconfirmed, with another
+//	agreed                        1 if it lists exactly those that run at a
+//	majority, ready               1 if Majority is true; if Ready succeeds at once
+//	sent                          packets, dials and writes of the average process
+//	Stats.Drops.Forged, ...       a field of Node.Stats
+//
 // The runtime orders timers that are due together, so a replay can differ: add
 // -count 10.
 package scenario
 
 import (
+	"encoding/json"
 	"fmt"
+	"reflect"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/swim-go/swim"
 )
 
 // plan describes one run. It refers to places in the network by number. A place
@@ -52,6 +81,7 @@ type plan struct {
 	discover bool   // Config.Discover returns the addresses of all processes
 	sealed   bool
 	layers   layers
+	settings []string // of Config, such as "Limits.Streams=4"
 	steps    []step
 }
 
@@ -64,6 +94,8 @@ type step struct {
 	lasts time.Duration // of a fault, or of a series of calls
 	every time.Duration // a fault of links is on and off for that long; calls are repeated
 	n     int           // its unit depends on the kind
+
+	conditions []condition // of expect and await
 }
 
 type kind string
@@ -72,11 +104,12 @@ type kind string
 const (
 	kill   kind = "kill"
 	vanish kind = "vanish" // the host is silent until a process starts at its address
+	unplug kind = "unplug" // as vanish, and sending to the host fails at once
 	leave  kind = "leave"
 	pause  kind = "pause"
 	slow   kind = "slow" // each callback takes n ms
 
-	start        kind = "start" // with the last name and address of the place
+	start        kind = "start" // with the last name and address of the place; b has its seeds, if set
 	startBare    kind = "start-without-seeds"
 	startMoved   kind = "start-moved"
 	startRenamed kind = "start-renamed"
@@ -92,6 +125,7 @@ const (
 	mtu       kind = "mtu"     // packets of more than n bytes are lost
 	noPackets kind = "no-packets"
 	noStreams kind = "no-streams"
+	noRoute   kind = "no-route" // sending from a to b fails at once
 )
 
 // Calls of the processes at a, with payloads of n bytes.
@@ -102,13 +136,21 @@ const (
 	ask       kind = "ask"
 	rotate    kind = "rotate"  // the key of all places
 	dismiss   kind = "dismiss" // all members that they list as failed
+	join      kind = "join"    // through those at b
+	ready     kind = "ready"
+)
+
+// Checks of the processes at a.
+const (
+	expect kind = "expect"
+	await  kind = "await"
 )
 
 var (
 	startKinds = []kind{start, startBare, startMoved, startRenamed, startNew}
-	linkKinds  = []kind{cut, oneWay, loss, delay, mtu, noPackets, noStreams}
-	callKinds  = []kind{setMeta, broadcast, send, ask, rotate, dismiss}
-	kinds      = slices.Concat([]kind{kill, vanish, leave, pause, slow}, startKinds, linkKinds, callKinds)
+	linkKinds  = []kind{cut, oneWay, loss, delay, mtu, noPackets, noStreams, noRoute}
+	callKinds  = []kind{setMeta, broadcast, send, ask, rotate, dismiss, join, ready}
+	kinds      = slices.Concat([]kind{kill, vanish, unplug, leave, pause, slow, expect, await}, startKinds, linkKinds, callKinds)
 )
 
 // String returns the line that parse reads, such as
@@ -123,6 +165,9 @@ func (p plan) String() string {
 	}
 	for _, layer := range p.layers.names() {
 		text += " " + layer + "=" + p.layers[layer]
+	}
+	for _, setting := range p.settings {
+		text += " " + setting
 	}
 	for _, s := range p.steps {
 		text += "; " + s.String()
@@ -142,6 +187,9 @@ func (s step) String() string {
 		if v := field[1]; v != "" && v != "0s" && (v != "0" || field[0] != "n") {
 			text += " " + field[0] + "=" + v
 		}
+	}
+	for _, c := range s.conditions {
+		text += " " + c.text
 	}
 	return text
 }
@@ -167,6 +215,10 @@ func formatPlaces(places []int) string {
 func parse(text string) (p plan, err error) {
 	parts := strings.Split(text, ";")
 	for _, field := range strings.Fields(parts[0]) {
+		if set(new(swim.Config), field) {
+			p.settings = append(p.settings, field)
+			continue
+		}
 		switch key, value, _ := strings.Cut(field, "="); key {
 		case "seed":
 			p.seed, err = strconv.ParseUint(value, 10, 64)
@@ -200,6 +252,22 @@ func parse(text string) (p plan, err error) {
 	return p, nil
 }
 
+// set applies a setting such as "Timing.ForgetAfter=2m", and reports whether
+// it is valid.
+func set(cfg *swim.Config, setting string) bool {
+	path, value, _ := strings.Cut(setting, "=")
+	group, field, _ := strings.Cut(path, ".")
+	if d, err := time.ParseDuration(value); err == nil {
+		value = fmt.Sprint(int64(d))
+	}
+	to, ok := map[string]any{"Timing": &cfg.Timing, "Limits": &cfg.Limits}[group]
+	if !ok {
+		return false
+	}
+	v := reflect.ValueOf(to).Elem().FieldByName(field)
+	return v.IsValid() && json.Unmarshal([]byte(value), v.Addr().Interface()) == nil
+}
+
 func parseStep(fields []string, places int) (s step, err error) {
 	if len(fields) < 2 || !slices.Contains(kinds, kind(fields[1])) {
 		return s, fmt.Errorf("want a time and one of %v", kinds)
@@ -221,11 +289,19 @@ func parseStep(fields []string, places int) (s step, err error) {
 		case "n":
 			s.n, err = strconv.Atoi(value)
 		default:
-			err = fmt.Errorf("unknown field %q; use a, b, for, every or n", key)
+			if s.kind != expect && s.kind != await {
+				return s, fmt.Errorf("unknown field %q; use a, b, for, every or n", key)
+			}
+			var c condition
+			c, err = parseCondition(field)
+			s.conditions = append(s.conditions, c)
 		}
 		if err != nil {
 			return s, err
 		}
+	}
+	if (s.kind == expect || s.kind == await) && len(s.a)*len(s.conditions) == 0 {
+		return s, fmt.Errorf("%s checks nothing; add a and a condition", s.kind)
 	}
 	return s, nil
 }
@@ -235,11 +311,13 @@ func parsePlaces(text string, places int) (all []int, err error) {
 		from, to, isRange := strings.Cut(run, "-")
 		if !isRange {
 			to = from
+		} else if to == "" {
+			to = strconv.Itoa(places - 1)
 		}
 		first, err1 := strconv.Atoi(from)
 		last, err2 := strconv.Atoi(to)
 		if err1 != nil || err2 != nil || first > last || last >= places {
-			return nil, fmt.Errorf("invalid places %q; use numbers below %d, such as 0-1,3", text, places)
+			return nil, fmt.Errorf("invalid places %q; use numbers below %d, such as 0-1,3 or 2-", text, places)
 		}
 		for i := first; i <= last; i++ {
 			all = append(all, i)

@@ -37,14 +37,15 @@ type place struct {
 	process *process // or nil
 }
 
-// start starts a process at a place, unless one takes part there.
-func (r *run) start(at int, how kind) *process {
+// start starts a process at a place, unless one takes part there. Its seeds
+// are at the given places, or at any.
+func (r *run) start(at int, how kind, seeds ...int) *process {
 	pl := &r.places[at]
 	if old := r.processAt(at); old != nil {
 		if old.survived() {
 			return nil
 		}
-		r.crash(old, false) // it is still leaving
+		r.crash(old, kill) // it is still leaving
 	}
 	if pl.name == "" {
 		pl.name = fmt.Sprint("n", at)
@@ -67,7 +68,7 @@ func (r *run) start(at int, how kind) *process {
 	if r.plan.discover {
 		cfg.Discover = func(context.Context) ([]string, error) { return r.addresses(), nil }
 	} else if how != startBare {
-		p.seeds = r.addresses()
+		p.seeds = r.addresses(seeds...)
 		p.seeds = p.seeds[:min(len(p.seeds), maxSeeds)]
 		cfg.Seeds = p.seeds
 	}
@@ -76,6 +77,9 @@ func (r *run) start(at int, how kind) *process {
 	}
 	if err := r.plan.layers.apply(&cfg, socket); err != nil {
 		r.t.Fatal(err)
+	}
+	for _, setting := range r.plan.settings {
+		set(&cfg, setting)
 	}
 	if r.configure != nil {
 		r.configure(at, &cfg)
@@ -104,10 +108,13 @@ func (r *run) processAt(place int) *process {
 // maxSeeds is the number of seeds of a process without Config.Discover.
 const maxSeeds = 3
 
-// addresses returns those of the processes that take part.
-func (r *run) addresses() (addrs []string) {
+// addresses returns those of the processes that take part, at the given places
+// or at any.
+func (r *run) addresses(places ...int) (addrs []string) {
 	for _, p := range r.living() {
-		addrs = append(addrs, p.socket.Addr())
+		if places == nil || slices.Contains(places, p.place) {
+			addrs = append(addrs, p.socket.Addr())
+		}
 	}
 	return addrs
 }
@@ -193,9 +200,9 @@ func (r *run) delegate(p *process) swim.Delegate {
 
 // crash ends a process without a last packet. If its host vanishes too, the
 // others do not see that its streams end.
-func (r *run) crash(p *process, hostVanishes bool) {
-	if hostVanishes {
-		r.net.change(func() { p.socket.host.down = true })
+func (r *run) crash(p *process, how kind) {
+	if how != kill {
+		r.net.change(func() { p.socket.host.down, p.socket.host.unplugged = true, how == unplug })
 	}
 	p.socket.crash()
 	r.locked(func() { p.life.to = min(p.life.to, r.now()) })

@@ -43,6 +43,9 @@ func (b breach) String() string { return b.promise + ": " + b.how }
 
 // check returns the promises that h breaks.
 func check(h *history) (broken []breach) {
+	if h.unmet != "" {
+		broken = append(broken, breach{"expectation", h.unmet})
+	}
 	for _, p := range promises {
 		if how := p.check(h); how != "" {
 			broken = append(broken, breach{p.name, how})

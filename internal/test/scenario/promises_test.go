@@ -234,13 +234,19 @@ func TestPlansAreAsDescribed(t *testing.T) {
 			seen[s.kind] = true
 		}
 	}
+	for _, k := range []kind{unplug, noRoute, join, ready, expect, await} { // only in stored plans
+		seen[k] = true
+	}
 	if len(seen) != len(kinds) || large < seeds/20 || large > seeds/5 {
 		t.Errorf("the plans have %d of %d kinds of steps, and %d of %d are large", len(seen), len(kinds), large, seeds)
 	}
 }
 
 func TestInvalidPlansAreRejected(t *testing.T) {
-	for _, text := range []string{"", "nodes=x", "nodes=2 other", "nodes=2 timing=other", "nodes=2; 1s", "nodes=2; 1s melt", "nodes=2; 1s kill a=2", "nodes=2; 1s cut for=1"} {
+	for _, text := range []string{
+		"", "nodes=x", "nodes=2 other", "nodes=2 timing=other", "nodes=2; 1s", "nodes=2; 1s melt", "nodes=2; 1s kill a=2", "nodes=2; 1s cut for=1",
+		"nodes=2 Limits.Other=1", "nodes=2 Limits.Streams=x", "nodes=2; 1s kill a=1 agreed", "nodes=2; 1s expect a=1", "nodes=2; 1s await agreed", "nodes=2; 1s expect a=1 alive<2",
+	} {
 		if p, err := parse(text); err == nil {
 			t.Errorf("%q is read as %v", text, p)
 		}

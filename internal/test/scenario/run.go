@@ -41,6 +41,7 @@ type run struct {
 	agenda     []task
 	faults     []*step // of links, that are on
 	samples    int
+	lag        time.Duration // the time for which the clock of the plan has stood still
 	background sync.WaitGroup
 
 	mu sync.Mutex // guards all below
@@ -59,7 +60,7 @@ type task struct {
 // testenv.Virtual.
 func execute(t *testing.T, p plan, o options) (h *history) {
 	r := &run{options: o, plan: p, history: history{bounds: p.layers.bounds(), size: p.places}, places: make([]place, p.places)}
-	h = &r.history
+	h, r.waited = &r.history, make(map[*step]time.Duration)
 	defer func() {
 		// A bubble panics if goroutines remain, which the history has already.
 		if len(h.leftOver) > 0 {
@@ -76,7 +77,7 @@ func execute(t *testing.T, p plan, o options) (h *history) {
 		}
 		slices.SortStableFunc(r.agenda, func(a, b task) int { return cmp.Compare(a.at, b.at) })
 		for _, task := range r.agenda {
-			r.observeUntil(task.at)
+			r.observeUntil(task.at + r.lag)
 			task.do()
 		}
 		r.settle()
@@ -137,6 +138,8 @@ func (r *run) scheduleStep(s *step) {
 	switch {
 	case s.kind == rotate:
 		r.scheduleRotation(s.at)
+	case s.kind == expect || s.kind == await:
+		r.scheduleCheck(s)
 	case slices.Contains(linkKinds, s.kind):
 		on := cmp.Or(s.every, s.lasts)
 		for at := s.at; at < end; at += 2 * on {
@@ -148,7 +151,7 @@ func (r *run) scheduleStep(s *step) {
 		}
 	case slices.Contains(startKinds, s.kind):
 		for _, place := range s.a {
-			r.schedule(s.at, func() { r.start(place, s.kind) })
+			r.schedule(s.at, func() { r.start(place, s.kind, s.b...) })
 		}
 	default:
 		for at := s.at; at <= end; at += cmp.Or(s.every, never) {
@@ -168,15 +171,16 @@ func (r *run) scheduleAtProcess(at time.Duration, place int, s *step) {
 			return
 		}
 		switch {
-		case s.kind == kill || s.kind == vanish:
-			r.crash(p, s.kind == vanish)
+		case s.kind == kill || s.kind == vanish || s.kind == unplug:
+			r.crash(p, s.kind)
 		case s.kind == pause:
 			r.pause(p)
 			undo = func() { r.logf("END  %v", s); r.resume(p) }
 		case s.kind == slow:
 			takes := time.Duration(s.n) * time.Millisecond
-			r.locked(func() { p.callback, p.slow = p.callback+takes, append(p.slow, span{at, at + s.lasts + takes}) })
-			undo = func() { r.locked(func() { p.callback -= takes }) }
+			i := len(p.slow)
+			r.locked(func() { p.callback, p.slow = p.callback+takes, append(p.slow, span{r.now(), never}) })
+			undo = func() { r.locked(func() { p.callback, p.slow[i].to = p.callback-takes, r.now()+takes }) }
 		case p.pausedBy > 0: // it cannot call
 		case s.kind == leave:
 			r.leave(p)

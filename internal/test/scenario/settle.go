@@ -88,7 +88,7 @@ func (r *run) awaitAgreement() {
 	var sent []int // at each second of agreement
 	for time.Duration(len(sent)-1)*time.Second < r.aftermath {
 		r.observeUntil(r.now() + time.Second)
-		problem := r.difference()
+		problem := r.difference(r.living(), r.living()...)
 		if problem == "" {
 			n, _ := r.net.counts()
 			sent = append(sent, n)
@@ -112,14 +112,14 @@ func (r *run) awaitAgreement() {
 	}
 }
 
-// difference returns one difference between a view and the truth, or "".
-func (r *run) difference() string {
-	living := r.living()
+// difference returns one difference between the view of an observer and the
+// processes that it should list, or "".
+func (r *run) difference(living []*process, observers ...*process) string {
 	truth := make(map[string]swim.Member, len(living))
 	for _, p := range living {
 		truth[p.name] = swim.Member{Name: p.name, Addr: p.socket.Addr(), State: swim.Alive, Epoch: p.epoch, Meta: r.lastMeta(p)}
 	}
-	for _, p := range living {
+	for _, p := range observers {
 		listed := 0
 		for m := range p.node.All() {
 			if want, ok := truth[m.Name]; !ok {

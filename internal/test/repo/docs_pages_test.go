@@ -54,3 +54,21 @@ var (
 	figure = regexp.MustCompile(`\d+(?:[.,]\d+)*(?: [µm]?s\b)?`)
 	page   = regexp.MustCompile(`\bdocs/[\w-]+\.md\b`)
 )
+
+// The tests that SECURITY.md and the lists of attacks name exist.
+func TestNamedTestsExist(t *testing.T) {
+	fsys := os.DirFS(".")
+	var defined strings.Builder
+	walk(t, fsys, "_test.go", func(file string) { defined.WriteString(contents(t, fsys, file)) })
+	named := 0
+	for _, file := range documents(t, fsys, "SECURITY.md", "internal/test/cluster/hostile_*_test.go") {
+		for _, name := range regexp.MustCompile(`\bTest[A-Z]\w+`).FindAllString(contents(t, fsys, file), -1) {
+			if named++; !strings.Contains(defined.String(), "\nfunc "+name) {
+				t.Errorf("%s names %s, which does not exist", file, name)
+			}
+		}
+	}
+	if named < 15 {
+		t.Errorf("%d names found", named)
+	}
+}

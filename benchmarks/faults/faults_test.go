@@ -8,7 +8,7 @@ import (
 
 	"github.com/swim-go/swim/benchmarks/internal/harness"
 	"github.com/swim-go/swim/benchmarks/internal/report"
-	"github.com/swim-go/swim/internal/faults"
+	"github.com/swim-go/swim/internal/test/scenario"
 )
 
 // A worker is this test's process.
@@ -21,11 +21,11 @@ func TestMain(m *testing.M) {
 }
 
 func TestRun(t *testing.T) {
-	cases := []faults.Case{
-		{How: faults.Left, Network: faults.Sound, Members: 3, Gone: 1, Seed: 1},
-		{How: faults.Moved, Network: faults.Sound, Members: 2, Gone: 1, Seed: 1},
-		{How: faults.Killed, Network: faults.Sound, Members: -1, Gone: 1, Seed: 1}, // ends its worker
-		{How: faults.Left, Network: faults.Lossy, Members: 5, Gone: 2, Seed: 1},
+	cases := []scenario.Case{
+		{How: scenario.Left, Network: scenario.Sound, Members: 3, Gone: 1, Seed: 1},
+		{How: scenario.Moved, Network: scenario.Sound, Members: 2, Gone: 1, Seed: 1},
+		{How: scenario.Killed, Network: scenario.Sound, Members: -1, Gone: 1, Seed: 1}, // ends its worker
+		{How: scenario.Left, Network: scenario.Lossy, Members: 5, Gone: 2, Seed: 1},
 	}
 	results, err := run(nil, cases)
 	if err != nil {
@@ -43,13 +43,13 @@ func TestRun(t *testing.T) {
 }
 
 func TestShow(t *testing.T) {
-	cases := []faults.Case{
-		{How: faults.Killed, Network: faults.Sound, Members: 10, Gone: 1, Seed: 1},
-		{How: faults.Killed, Network: faults.Sound, Members: 10, Gone: 5, Seed: 1},
-		{How: faults.Killed, Network: faults.Sound, Members: 32, Gone: 1, Seed: 1},
-		{How: faults.Killed, Network: faults.Sound, Members: 32, Gone: 16, Seed: 1},
+	cases := []scenario.Case{
+		{How: scenario.Killed, Network: scenario.Sound, Members: 10, Gone: 1, Seed: 1},
+		{How: scenario.Killed, Network: scenario.Sound, Members: 10, Gone: 5, Seed: 1},
+		{How: scenario.Killed, Network: scenario.Sound, Members: 32, Gone: 1, Seed: 1},
+		{How: scenario.Killed, Network: scenario.Sound, Members: 32, Gone: 16, Seed: 1},
 	}
-	results := []faults.Result{
+	results := []scenario.Result{
 		{Agreed: 3 * time.Second},
 		{Agreed: 5 * time.Second},
 		{Agreed: 4 * time.Second},

@@ -27,7 +27,7 @@ import (
 	"github.com/swim-go/swim/benchmarks/internal/harness"
 	"github.com/swim-go/swim/benchmarks/internal/progress"
 	"github.com/swim-go/swim/benchmarks/internal/report"
-	"github.com/swim-go/swim/internal/faults"
+	"github.com/swim-go/swim/internal/test/scenario"
 )
 
 // quickMembers is the largest cluster with -quick.
@@ -41,15 +41,15 @@ func main() {
 	only := flag.String("only", "", `run only cases whose text contains this, such as "killed/" or "/udp-blocked/100/"`)
 	seeds := flag.Uint64("seeds", 1, "the number of seeds to run, from -seed on")
 	o := report.Parse()
-	var cases []faults.Case
+	var cases []scenario.Case
 	for i := range *seeds {
-		cases = append(cases, faults.Matrix(o.Seed+i)...)
+		cases = append(cases, scenario.Matrix(o.Seed+i)...)
 	}
-	cases = slices.DeleteFunc(cases, func(c faults.Case) bool {
+	cases = slices.DeleteFunc(cases, func(c scenario.Case) bool {
 		return o.Quick && c.Members > quickMembers || !strings.Contains(c.String(), *only)
 	})
 	if len(cases) == 0 {
-		report.Exit(fmt.Errorf("-only %q matches no case; they look like %v", *only, faults.Matrix(1)[0]))
+		report.Exit(fmt.Errorf("-only %q matches no case; they look like %v", *only, scenario.Matrix(1)[0]))
 	}
 	r := report.New(o)
 	results, err := run(r.Progress, cases)
@@ -63,12 +63,12 @@ func main() {
 }
 
 // units returns the usual time of a case on one processor, in units of unit.
-func units(c faults.Case) int { return 1 + c.Members*c.Members/400 }
+func units(c scenario.Case) int { return 1 + c.Members*c.Members/400 }
 
 const unit = 40 * time.Millisecond
 
 // run runs all cases, the largest first, with one worker for each processor.
-func run(line *progress.Line, cases []faults.Case) ([]faults.Result, error) {
+func run(line *progress.Line, cases []scenario.Case) ([]scenario.Result, error) {
 	order := make([]int, len(cases))
 	all := 0
 	for i := range order {
@@ -77,7 +77,7 @@ func run(line *progress.Line, cases []faults.Case) ([]faults.Result, error) {
 	}
 	slices.SortStableFunc(order, func(a, b int) int { return cases[b].Members - cases[a].Members })
 	line.Expect(time.Duration(all) * unit / time.Duration(runtime.NumCPU()))
-	results, errs := make([]faults.Result, len(cases)), make([]error, runtime.NumCPU())
+	results, errs := make([]scenario.Result, len(cases)), make([]error, runtime.NumCPU())
 	next := make(chan int, len(cases))
 	for _, i := range order {
 		next <- i
@@ -98,7 +98,7 @@ func run(line *progress.Line, cases []faults.Case) ([]faults.Result, error) {
 }
 
 // work runs cases in one worker after another until none are left.
-func work(line *progress.Line, cases []faults.Case, results []faults.Result, next <-chan int, ended func()) error {
+func work(line *progress.Line, cases []scenario.Case, results []scenario.Result, next <-chan int, ended func()) error {
 	var w *worker
 	for i := range next {
 		if w == nil {

@@ -7,29 +7,29 @@ import (
 	"time"
 
 	"github.com/swim-go/swim/benchmarks/internal/report"
-	"github.com/swim-go/swim/internal/faults"
+	"github.com/swim-go/swim/internal/test/scenario"
 )
 
 // row is one row of the table: all cases of a way to go on a network.
 type row struct {
-	how     faults.How
-	network faults.Network
+	how     scenario.How
+	network scenario.Network
 }
 
 // maxShown is the number of cases of each row whose problems are printed.
 const maxShown = 3
 
 // show prints the table and the problems. It reports whether there were none.
-func show(r *report.Report, cases []faults.Case, results []faults.Result) bool {
-	slowest := make(map[faults.Case]time.Duration) // by how, network and members
-	failed := make(map[faults.Case]int)
+func show(r *report.Report, cases []scenario.Case, results []scenario.Result) bool {
+	slowest := make(map[scenario.Case]time.Duration) // by how, network and members
+	failed := make(map[scenario.Case]int)
 	var rows []row
-	var calls faults.Result
+	var calls scenario.Result
 	for i, c := range cases {
 		if at := (row{c.How, c.Network}); !slices.Contains(rows, at) {
 			rows = append(rows, at)
 		}
-		cell := faults.Case{How: c.How, Network: c.Network, Members: c.Members}
+		cell := scenario.Case{How: c.How, Network: c.Network, Members: c.Members}
 		result := &results[i]
 		slowest[cell] = max(slowest[cell], result.Agreed)
 		calls.Ready = max(calls.Ready, result.Ready)
@@ -42,14 +42,14 @@ func show(r *report.Report, cases []faults.Case, results []faults.Result) bool {
 	}
 	r.Title("Time in seconds until all members that run agree, after others went")
 	line := fmt.Sprintf("%-20s %-14s", "members go", "network")
-	for _, n := range faults.Sizes {
+	for _, n := range scenario.Sizes {
 		line += fmt.Sprintf("%8s", fmt.Sprint("of ", n))
 	}
 	r.Note("%s", line)
 	for _, at := range rows {
 		line := fmt.Sprintf("%-20v %-14v", at.how, at.network)
-		for _, n := range faults.Sizes {
-			cell := faults.Case{How: at.how, Network: at.network, Members: n}
+		for _, n := range scenario.Sizes {
+			cell := scenario.Case{How: at.how, Network: at.network, Members: n}
 			figure := ""
 			if took, ran := slowest[cell]; ran && failed[cell] == 0 {
 				figure = fmt.Sprintf("%.1f", took.Seconds())
@@ -86,6 +86,6 @@ func show(r *report.Report, cases []faults.Case, results []faults.Result) bool {
 		}
 	}
 	r.Note("")
-	r.Note("replay with: (cd .. && go test ./internal/faults -run TestMatrix -v -case CASE)")
+	r.Note("replay with: (cd .. && go test ./internal/test/scenario -run TestMatrix -v -case CASE)")
 	return false
 }

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim/benchmarks/internal/harness"
-	"github.com/swim-go/swim/internal/faults"
+	"github.com/swim-go/swim/internal/test/scenario"
 )
 
 // workerRole is the role of a worker.
@@ -23,11 +23,11 @@ func serve() {
 		func(string, string) (bool, error) { return true, nil },
 		[]testing.InternalTest{{Name: "worker", F: func(t *testing.T) {
 			for line := range harness.Commands() {
-				c, err := faults.Parse(line)
+				c, err := scenario.ParseCase(line)
 				if err != nil {
 					t.Fatal(err)
 				}
-				harness.Print(faults.Run(t, c, func(string, ...any) {}))
+				harness.Print(c.Run(t, nil))
 			}
 		}}}, nil, nil,
 	)
@@ -38,7 +38,7 @@ func serve() {
 type worker struct {
 	harness.Group
 	process *harness.Process
-	result  *faults.Result // of the current case, once it has arrived
+	result  *scenario.Result // of the current case, once it has arrived
 }
 
 // caseLimit is the maximum real time of a case. The largest take seconds.
@@ -47,13 +47,13 @@ const caseLimit = 10 * time.Minute
 func startWorker() (w *worker, err error) {
 	w = new(worker)
 	w.process, err = w.Start(harness.Spec{
-		Name: "the worker", Role: workerRole, Line: harness.JSON(func(r faults.Result) { w.result = &r }),
+		Name: "the worker", Role: workerRole, Line: harness.JSON(func(r scenario.Result) { w.result = &r }),
 	})
 	return w, err
 }
 
 // run returns the result of a case, and whether the worker can run another.
-func (w *worker) run(c faults.Case) (result faults.Result, usable bool) {
+func (w *worker) run(c scenario.Case) (result scenario.Result, usable bool) {
 	w.result = nil
 	w.process.Say(c.String())
 	err := w.Until(context.Background(), caseLimit, "the case ends", func() bool { return w.result != nil })
@@ -62,5 +62,5 @@ func (w *worker) run(c faults.Case) (result faults.Result, usable bool) {
 	}
 	w.Kill()
 	reason, _, _ := strings.Cut(err.Error(), "\n")
-	return faults.Result{Problems: []string{fmt.Sprint("it ended without a result: ", reason)}}, false
+	return scenario.Result{Problems: []string{fmt.Sprint("it ended without a result: ", reason)}}, false
 }

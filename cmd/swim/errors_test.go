@@ -33,7 +33,7 @@ func libraryMessages(t *testing.T) (texts []string) {
 	for _, folder := range []string{".", "cmd/swim/internal/*", "internal/*", "internal/node/*", "ops/status", "query", "security", "seeds", "tags", "transport"} {
 		files, _ := filepath.Glob(filepath.Join("../..", folder, "*.go"))
 		for _, file := range files {
-			if regexp.MustCompile(`_test|guest|wrappers|memory|internal.(sim|faults|test|unwrap)`).MatchString(file) {
+			if regexp.MustCompile(`_test|guest|wrappers|memory|internal.(sim|test|unwrap)`).MatchString(file) {
 				continue
 			}
 			parsed, err := parser.ParseFile(token.NewFileSet(), file, nil, parser.SkipObjectResolution)

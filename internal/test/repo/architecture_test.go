@@ -56,7 +56,6 @@ var arrows = map[string][]string{
 	"ops/status":               {"std", "", "internal/control", "internal/guest", "internal/node", "ops/metrics", "query", "security", "tags"},
 	"internal/sim":             {"std", "internal/broadcast", "internal/core", "wire", "internal/protocol", "codec", "selector", "disseminator"},
 	"internal/test/scenario":   {"std", "", "codec/gomsgpack", "internal/test/testenv", "query", "security", "selector", "swimtest", "transport", "wire"},
-	"internal/faults":          {"std", "", "internal/test/testenv", "transport"},
 }
 
 // forbidden are names that would make the Machine depend on more than its

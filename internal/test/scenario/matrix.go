@@ -2,6 +2,7 @@ package scenario
 
 import (
 	"fmt"
+	"hash/crc32"
 	"math/rand/v2"
 	"slices"
 	"strconv"
@@ -132,8 +133,8 @@ func Matrix(seed uint64) []Case {
 // plan returns the plan of a case. Its clock stands still while a step waits, so
 // all steps after the members have gone have the same time.
 func (c Case) plan() string {
-	rng := rand.New(rand.NewPCG(c.Seed, uint64(c.Members)))
-	text := fmt.Sprintf("seed=%d nodes=%d places=%d", c.Seed, c.Members, c.Members+1)
+	rng := rand.New(rand.NewPCG(c.Seed, uint64(crc32.ChecksumIEEE([]byte(c.String())))))
+	text := fmt.Sprintf("seed=%d nodes=%d places=%d", rng.Uint32(), c.Members, c.Members+1)
 	at := time.Duration(rng.IntN(20_000)) * time.Millisecond
 	add := func(format string, args ...any) { text += fmt.Sprintf("; %v ", at) + fmt.Sprintf(format, args...) }
 	stay, late, paired := c.Members-c.Gone, c.Members, c.Network >= OneWay
@@ -214,6 +215,7 @@ func (c Case) plan() string {
 			add("expect a=0 ready=0")
 		default:
 			add("ready a=%s; %v await a=%[1]s for=10s open=0 errors=0", asked, at)
+			add("await a=%s for=10s ready", asked)
 		}
 		through = some(1)
 	}

@@ -1,8 +1,9 @@
-package faults
+package cluster_test
 
 import (
 	"context"
 	"fmt"
+	"log/slog"
 	"net"
 	"slices"
 	"sync"
@@ -34,10 +35,10 @@ func (h *busyHost) shake() {
 type handshaking struct {
 	*transport.Memory
 	host  *busyHost
-	pairs *sync.Map // of *pair, by the two addresses
+	pairs *sync.Map // of *sharedConn, by the two addresses
 }
 
-type pair struct {
+type sharedConn struct {
 	mu     sync.Mutex
 	opened bool
 	queue  []func()
@@ -47,8 +48,8 @@ func (t handshaking) FromAnyPort() bool { return true }
 
 func (t handshaking) WritePacket(data []byte, to string) error {
 	key := [2]string{min(t.Addr(), to), max(t.Addr(), to)}
-	value, known := t.pairs.LoadOrStore(key, new(pair))
-	p := value.(*pair)
+	value, known := t.pairs.LoadOrStore(key, new(sharedConn))
+	p := value.(*sharedConn)
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.opened {
@@ -74,7 +75,7 @@ func (t handshaking) Connecting(to string) bool {
 	if !known {
 		return false
 	}
-	p := value.(*pair)
+	p := value.(*sharedConn)
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return !p.opened
@@ -117,7 +118,7 @@ func startOnBusyHost(t *testing.T, each time.Duration) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		cfg := swim.Config{Name: fmt.Sprint("node-", i), Transport: handshaking{m, host, pairs}}
+		cfg := swim.Config{Name: fmt.Sprint("node-", i), Transport: handshaking{m, host, pairs}, Logger: slog.New(slog.DiscardHandler)}
 		cfg.Delegate = swim.DelegateFuncs{Event: func(e swim.Event) {
 			if e.Kind == swim.EventFailed {
 				mu.Lock()
@@ -128,7 +129,6 @@ func startOnBusyHost(t *testing.T, each time.Duration) {
 		if i > 0 {
 			cfg.Seeds = []string{"host-0"}
 		}
-		quiet(i, &cfg)
 		n, err := swim.Start(cfg)
 		if err != nil {
 			t.Fatal(err)
@@ -142,7 +142,7 @@ func startOnBusyHost(t *testing.T, each time.Duration) {
 	}
 	mu.Unlock()
 	for _, n := range nodes {
-		if !sees(n, size) {
+		if !allAlive(n, size) {
 			t.Errorf("%s lists %d members", n.Local().Name, len(n.Members()))
 			break
 		}

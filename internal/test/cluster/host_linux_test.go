@@ -1,4 +1,4 @@
-package faults
+package cluster_test
 
 import (
 	"bytes"
@@ -45,8 +45,8 @@ func inNamespace(t *testing.T) bool {
 	return false
 }
 
-// ip changes the network of the namespace.
-func ip(t *testing.T, format string, args ...any) {
+// runIP changes the network of the namespace.
+func runIP(t *testing.T, format string, args ...any) {
 	t.Helper()
 	line := fmt.Sprintf(format, args...)
 	if out, err := exec.CommandContext(t.Context(), "ip", strings.Fields(line)...).CombinedOutput(); err != nil {
@@ -60,12 +60,12 @@ func TestLinkLocal(t *testing.T) {
 	if !inNamespace(t) {
 		return
 	}
-	ip(t, "link set lo up")
-	ip(t, "link add wire0 type veth peer name wire1")
-	ip(t, "link set wire1 up")
-	ip(t, "link set wire0 up")
+	runIP(t, "link set lo up")
+	runIP(t, "link add wire0 type veth peer name wire1")
+	runIP(t, "link set wire1 up")
+	runIP(t, "link set wire0 up")
 	for i := range 6 {
-		ip(t, "addr add fe80::%d/64 dev wire0 nodad", i+1)
+		runIP(t, "addr add fe80::%d/64 dev wire0 nodad", i+1)
 	}
 	for i, name := range realTransports {
 		t.Run(name, func(t *testing.T) {
@@ -97,13 +97,13 @@ func TestHostAddressChanges(t *testing.T) {
 	if !inNamespace(t) {
 		return
 	}
-	ip(t, "link set lo up")
-	ip(t, "link add wire0 type veth peer name wire1")
-	ip(t, "link set wire1 up")
-	ip(t, "link set wire0 up")
-	ip(t, "addr add 10.9.0.1/24 dev wire1")
+	runIP(t, "link set lo up")
+	runIP(t, "link add wire0 type veth peer name wire1")
+	runIP(t, "link set wire1 up")
+	runIP(t, "link set wire0 up")
+	runIP(t, "addr add 10.9.0.1/24 dev wire1")
 	before := "10.2.0.1"
-	ip(t, "addr add %s/24 dev wire0", before)
+	runIP(t, "addr add %s/24 dev wire0", before)
 	ports := map[string]string{"UDP": ":7946", "TCP": ":7950"}
 	peers := make(map[string]*swim.Node)
 	for name, port := range ports {
@@ -112,8 +112,8 @@ func TestHostAddressChanges(t *testing.T) {
 		awaitAt(t, peers[name], "a", swim.Alive, before+port)
 	}
 	for _, after := range []string{"10.2.0.99", "10.3.0.1"} {
-		ip(t, "addr del %s/24 dev wire0", before)
-		ip(t, "addr add %s/24 dev wire0", after)
+		runIP(t, "addr del %s/24 dev wire0", before)
+		runIP(t, "addr add %s/24 dev wire0", after)
 		before = after
 		for name, port := range ports {
 			awaitAt(t, peers[name], "a", swim.Alive, after+port)

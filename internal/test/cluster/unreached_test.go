@@ -1,4 +1,4 @@
-package faults
+package cluster_test
 
 import (
 	"fmt"
@@ -18,19 +18,19 @@ var unreachedSizes = []int{2, 3, 5, 10, 32}
 // reach it.
 func TestUnreachedMember(t *testing.T) {
 	for _, size := range testenv.Sample(unreachedSizes) {
-		translate(t, fmt.Sprint("joins last of ", size), none, func(t *testing.T, x *translator) {
+		translate(t, fmt.Sprint("joins last of ", size), fromNone, func(t *testing.T, x *translator) {
 			others := x.startOthers(size-1, "")
 			time.Sleep(10 * time.Second)
 			if err := x.start("x").Join(t.Context(), "n0"); err != nil {
 				t.Fatal(err)
 			}
 			synctest.Wait()
-			if text := x.log.String(); !strings.Contains(text, "announced="+announced) || !strings.Contains(text, "seen=x") {
+			if text := x.log.String(); !strings.Contains(text, "announced="+announcedAddr) || !strings.Contains(text, "seen=x") {
 				t.Error("Join logs no warning with both addresses")
 			}
 			judgeUnreached(x, others)
 		})
-		translate(t, fmt.Sprint("starts first of ", size), none, func(_ *testing.T, x *translator) {
+		translate(t, fmt.Sprint("starts first of ", size), fromNone, func(_ *testing.T, x *translator) {
 			x.start("x")
 			judgeUnreached(x, x.startOthers(size-1, "x"))
 		})
@@ -47,7 +47,7 @@ func judgeUnreached(x *translator, others []*swim.Node) {
 	if told != 1 {
 		x.t.Errorf("it was told %d times that it was declared failed, want 1", told)
 	}
-	x.pass(all)
+	x.pass(fromAll)
 	time.Sleep(time.Minute)
 	x.wantBack(others)
 }
@@ -55,16 +55,16 @@ func judgeUnreached(x *translator, others []*swim.Node) {
 // The announced address stops to work, and works again later.
 func TestBecomesUnreached(t *testing.T) {
 	for _, size := range testenv.Sample(unreachedSizes) {
-		translate(t, fmt.Sprint(size, " members"), all, func(_ *testing.T, x *translator) {
+		translate(t, fmt.Sprint(size, " members"), fromAll, func(_ *testing.T, x *translator) {
 			x.start("x")
 			others := x.startOthers(size-1, "x")
 			time.Sleep(20 * time.Second)
-			x.pass(none)
+			x.pass(fromNone)
 			time.Sleep(3 * time.Minute)
 			// It refutes for a period after the last ping, and then until its
 			// address check has ended: under two seconds.
 			x.wantFailed(others, 4)
-			x.pass(all)
+			x.pass(fromAll)
 			time.Sleep(time.Minute)
 			x.wantBack(others)
 		})
@@ -104,7 +104,7 @@ func TestUnreachedMemberIsQuiet(t *testing.T) {
 	const size = 6
 	var sent [2]uint64
 	for i := range sent {
-		translate(t, fmt.Sprint(i, " unreached"), none, func(t *testing.T, x *translator) {
+		translate(t, fmt.Sprint(i, " unreached"), fromNone, func(t *testing.T, x *translator) {
 			others := x.startOthers(size, "")
 			var node *swim.Node
 			if i > 0 {
@@ -131,7 +131,7 @@ func TestUnreachedMemberIsQuiet(t *testing.T) {
 			}
 			time.Sleep(80 * time.Minute)
 			x.wantFailed(others, 0)
-			x.pass(all)
+			x.pass(fromAll)
 			time.Sleep(time.Minute)
 			x.wantBack(others)
 		})

@@ -1,4 +1,4 @@
-package faults
+package cluster_test
 
 import (
 	"fmt"
@@ -13,9 +13,9 @@ import (
 	"github.com/swim-go/swim/transport"
 )
 
-// announced is the address that the member "x" announces. Packets to it arrive
+// announcedAddr is the address that the member "x" announces. Packets to it arrive
 // only if the translator passes them on.
-const announced = "172.17.0.2:7946"
+const announcedAddr = "172.17.0.2:7946"
 
 // translator connects nodes. It is like an address translator in front of x, which
 // passes packets to the announced address on, or does not. Packets of x and the
@@ -23,7 +23,7 @@ const announced = "172.17.0.2:7946"
 type translator struct {
 	t   *testing.T
 	net *transport.MemoryNetwork
-	log *logText // of x
+	log *testenv.Log // of x
 
 	mu     sync.Mutex // guards all below
 	passes func(from string) bool
@@ -31,8 +31,8 @@ type translator struct {
 	counts map[string]map[swim.EventKind]int // by the name of the node
 }
 
-func all(string) bool  { return true }
-func none(string) bool { return false }
+func fromAll(string) bool  { return true }
+func fromNone(string) bool { return false }
 
 // translate runs a test in a bubble with a translator.
 func translate(t *testing.T, name string, passes func(from string) bool, test func(t *testing.T, x *translator)) {
@@ -40,7 +40,7 @@ func translate(t *testing.T, name string, passes func(from string) bool, test fu
 	t.Run(name, func(t *testing.T) {
 		testenv.Virtual(t, func(t *testing.T) {
 			x := &translator{
-				t: t, net: transport.NewMemoryNetwork(1), log: new(logText), passes: passes,
+				t: t, net: transport.NewMemoryNetwork(1), log: new(testenv.Log), passes: passes,
 				counts: make(map[string]map[swim.EventKind]int),
 			}
 			x.net.SetFaults(transport.Faults{MinDelay: 100 * time.Microsecond, MaxDelay: time.Millisecond})
@@ -66,11 +66,11 @@ func (x *translator) start(name string) *swim.Node {
 		x.t.Fatal(err)
 	}
 	cfg := swim.Config{
-		Name: name, Transport: translated{m, x}, Logger: slog.New(slog.DiscardHandler),
+		Name: name, Transport: behindTranslator{m, x}, Logger: slog.New(slog.DiscardHandler),
 		Delegate: swim.DelegateFuncs{Event: func(e swim.Event) { x.hear(name, e) }},
 	}
 	if name == "x" {
-		cfg.Advertise, cfg.Logger = announced, slog.New(slog.NewTextHandler(x.log, nil))
+		cfg.Advertise, cfg.Logger = announcedAddr, slog.New(slog.NewTextHandler(x.log, nil))
 	}
 	n, err := swim.Start(cfg)
 	if err != nil {
@@ -140,34 +140,16 @@ func (x *translator) wantBack(nodes []*swim.Node) {
 	}
 }
 
-type translated struct {
+type behindTranslator struct {
 	*transport.Memory
 	by *translator
 }
 
-func (t translated) WritePacket(p []byte, to string) error {
+func (t behindTranslator) WritePacket(p []byte, to string) error {
 	t.by.mu.Lock()
-	if to == announced && t.by.passes(t.Addr()) {
+	if to == announcedAddr && t.by.passes(t.Addr()) {
 		to = "x"
 	}
 	t.by.mu.Unlock()
 	return t.Memory.WritePacket(p, to)
-}
-
-// logText is a log that can be read while it is written.
-type logText struct {
-	mu   sync.Mutex
-	text strings.Builder
-}
-
-func (l *logText) Write(p []byte) (int, error) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return l.text.Write(p)
-}
-
-func (l *logText) String() string {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return l.text.String()
 }

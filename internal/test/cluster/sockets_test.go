@@ -1,4 +1,4 @@
-package faults
+package cluster_test
 
 import (
 	"log/slog"
@@ -11,8 +11,8 @@ import (
 	"github.com/swim-go/swim/transport"
 )
 
-// fast is a timing for tests in real time.
-var fast = swim.Timing{
+// realTiming is a timing for tests in real time.
+var realTiming = swim.Timing{
 	ProbeInterval: 200 * time.Millisecond, ProbeTimeout: 100 * time.Millisecond, GossipInterval: 50 * time.Millisecond,
 	ReconnectInterval: time.Second,
 }
@@ -20,13 +20,9 @@ var fast = swim.Timing{
 // startReal starts a node on real sockets, which joins a seed unless that is "".
 func startReal(t *testing.T, name, seed string, configure func(*swim.Config)) *swim.Node {
 	t.Helper()
-	cfg := swim.Config{Name: name, Timing: fast}
+	cfg := swim.Config{Name: name, Timing: realTiming}
 	configure(&cfg)
-	n, err := swim.Start(cfg)
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = n.Close() })
+	n := start(t, cfg)
 	if seed != "" {
 		if err := n.Join(t.Context(), seed); err != nil {
 			t.Fatal(err)
@@ -74,9 +70,9 @@ func TestUnreachedOnSockets(t *testing.T) {
 	for _, name := range realTransports {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			var log, quiet logText
+			var log, quiet testenv.Log
 			listen := onReal(t, name, "127.0.0.1:0")
-			start := func(called, seed, advertise string, log *logText) *swim.Node {
+			start := func(called, seed, advertise string, log *testenv.Log) *swim.Node {
 				return startReal(t, called, seed, func(c *swim.Config) {
 					listen(c)
 					c.Advertise, c.Logger = advertise, slog.New(slog.NewTextHandler(log, nil))
@@ -89,12 +85,10 @@ func TestUnreachedOnSockets(t *testing.T) {
 			for _, n := range others {
 				awaitAt(t, n, "x", swim.Failed, wrong)
 			}
-			if !within(time.Minute, func() bool {
+			testenv.Eventually(t, time.Minute, 50*time.Millisecond, "a warning with both addresses", func() bool {
 				text := log.String()
 				return strings.Contains(text, "announced="+wrong) && strings.Contains(text, "seen=127.0.0.1:")
-			}) {
-				t.Errorf("no warning with both addresses: %s", log.String())
-			}
+			})
 			for end := time.Now().Add(2 * time.Second); time.Now().Before(end); time.Sleep(10 * time.Millisecond) {
 				for _, n := range others {
 					if m, _ := n.Member("x"); m.State != swim.Failed {

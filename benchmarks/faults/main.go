@@ -9,7 +9,7 @@
 // Times of 30 s are those of a single survivor, which waits that long because it
 // may be the one that is cut off.
 //
-//	go run ./faults                  all cases, in about six minutes
+//	go run ./faults                  all cases, in about ten minutes
 //	go run ./faults -quick           clusters of up to ten members, in about ten seconds
 //	go run ./faults -only no-route   some cases
 package main
@@ -65,7 +65,7 @@ func main() {
 // units returns the usual time of a case on one processor, in units of unit.
 func units(c scenario.Case) int { return 1 + c.Members*c.Members/400 }
 
-const unit = 40 * time.Millisecond
+const unit = 60 * time.Millisecond
 
 // run runs all cases, the largest first, with one worker for each processor.
 func run(line *progress.Line, cases []scenario.Case) ([]scenario.Result, error) {

@@ -12,10 +12,13 @@ import (
 // receiveAck processes the response to a ping: of the pending probe, for
 // another member, or about the departure.
 func (m *Machine) receiveAck(from Path, msg *wire.Message) {
-	m.refutation.noteAck(msg)
 	if !from.Stream {
 		m.notePackets(m.in.from, false)
 	}
+	if m.in.unvetted {
+		return
+	}
+	m.refutation.noteAck(msg)
 	told, called := m.untold.noteAck(m.in.from, msg.Seq), m.ackCall(msg)
 	if !m.ackProbe(from, msg) && !m.ackRelay(msg) && !m.departure.receiveAck(msg) && !m.messages.receiveAck(from, msg) &&
 		!told && !called && msg.Seq < protocol.FirstWatchSeq {

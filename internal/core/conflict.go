@@ -169,6 +169,7 @@ func (r *refutation) reportConflict(addr string, epoch uint64) {
 		After: wire.Member{Name: r.cfg.Name, Addr: addr, Epoch: epoch, State: wire.Alive},
 	})
 	if addr != "" {
+		r.namesake.found(addr)
 		r.out.addUpdate(r.out.newPacket(addr, protocol.Gossip), r.claim())
 	}
 }

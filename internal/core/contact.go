@@ -22,7 +22,7 @@ import (
 func (m *Machine) isAnswer(from Path, msg *wire.Message) bool {
 	switch msg.Kind {
 	case protocol.Ack, protocol.Nack, protocol.Comparison:
-		return m.usedSince(m.recent.seqs[0], msg.Seq)
+		return !m.in.unvetted && m.usedSince(m.recent.seqs[0], msg.Seq)
 	case protocol.SyncReply, protocol.Receipt, protocol.Refusal:
 		return true
 	}

@@ -32,7 +32,13 @@ type input struct {
 	replaced bool     // the sender's member has a later process
 	answer   bool     // the message shows that the sender hears this node
 	direct   bool     // the sender has turned to this process: it joins, or has a message for it
+	unvetted bool     // the message is an ack that answers nothing; see vetRestart
 	refusal  error    // the reason for which an update of the sender about itself is not admitted
+
+	// vetted is the update that vetSender has passed to Config.Admit, or nil,
+	// and verdict is the result.
+	vetted  *wire.Update
+	verdict error
 }
 
 func newEnv(cfg Config, now time.Duration) env {

@@ -204,11 +204,10 @@ func (a *antiEntropy) isNews(from Path, seq uint32) bool {
 	return j.isNews
 }
 
-// failJoin ends a join with an address at which the responding process is this
-// node itself, or has its name as namesake says.
-func (a *antiEntropy) failJoin(from Path, seq uint32, namesake string) {
+// failJoin ends the join that an unusable response is for, if there is one.
+func (a *antiEntropy) failJoin(from Path, seq uint32, result Event) {
 	if i := a.joins.find(seq, from.Stream); i >= 0 {
-		a.endJoin(i, Event{Kind: Unanswered, By: namesake})
+		a.endJoin(i, result)
 	}
 }
 

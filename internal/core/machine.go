@@ -80,9 +80,17 @@ func New(cfg Config, now time.Duration) *Machine {
 // are used.
 func (m *Machine) Receive(now time.Duration, from Path, msg *wire.Message) {
 	m.begin(now)
-	if !m.accept(from, msg) {
-		return
+	if m.accept(from, msg) {
+		if msg = m.vetSender(from, msg); msg == nil || !m.vetRestart(msg) {
+			return
+		}
+		m.process(from, msg)
 	}
+	m.refutation.noteNamesake(from, msg)
+}
+
+// process applies the updates of a valid message, and responds to it.
+func (m *Machine) process(from Path, msg *wire.Message) {
 	m.out.limitResponses(from, msg.Sender.Name)
 	if msg.Kind == protocol.Visit {
 		m.receiveVisit(from, msg)

@@ -130,6 +130,11 @@ func (ms *messages) stopPing(seq uint32) {
 	ms.pings = slices.DeleteFunc(ms.pings, func(p userPing) bool { return p.seq == seq })
 }
 
+// awaits reports whether a ping of the user has that number.
+func (ms *messages) awaits(seq uint32) bool {
+	return slices.ContainsFunc(ms.pings, func(p userPing) bool { return p.seq == seq })
+}
+
 // receiveAck reports whether an ack is the response to a ping of the user.
 func (ms *messages) receiveAck(from Path, msg *wire.Message) bool {
 	i := slices.IndexFunc(ms.pings, func(p userPing) bool {

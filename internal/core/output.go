@@ -57,7 +57,8 @@ const (
 	Unanswered
 	// Refused: the member By does not admit this node, and the Join with
 	// number Seq, if it is not 0, has ended. Without By, this node does not
-	// admit After. Text is the reason.
+	// admit After. If By is this node, it does not admit the member that has
+	// responded to the Join. Text is the reason.
 	Refused
 	// Departed: enough members have confirmed the Leave. Count is their
 	// number.

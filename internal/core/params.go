@@ -91,6 +91,9 @@ type Rules struct {
 	// LoneAccusers limits the wait for a second accuser. Members that join learn
 	// no suspects, so there may never be one.
 	LoneAccusers bool
+	// NoReminders does not repeat the packet that tells a later process with the
+	// local name of the conflict; see namesake.go.
+	NoReminders bool
 	// FewPackets is for a transport in which a packet to a silent member delays
 	// the other packets; see sparing.go.
 	FewPackets bool

@@ -24,7 +24,7 @@ func (m *Machine) accept(from Path, msg *wire.Message) bool {
 		if msg.Sender.Epoch == m.table.epoch() {
 			m.stats.MessagesReflected++
 			if msg.Kind == protocol.Sync || msg.Kind == protocol.Compare { // no other node will respond
-				m.antiEntropy.failJoin(from, msg.Seq, "")
+				m.antiEntropy.failJoin(from, msg.Seq, Event{Kind: Unanswered})
 			}
 		} else {
 			m.receiveFromNamesake(from, msg)
@@ -78,7 +78,7 @@ func (m *Machine) receiveFromNamesake(from Path, msg *wire.Message) {
 	case protocol.Sync, protocol.Compare: // a join in packets begins with a knock
 		m.out.newResponse(from, protocol.SyncReply).Seq = msg.Seq
 	case protocol.SyncReply:
-		m.antiEntropy.failJoin(from, msg.Seq, m.cfg.Name)
+		m.antiEntropy.failJoin(from, msg.Seq, Event{Kind: Unanswered, By: m.cfg.Name})
 	}
 	addr := from.Addr
 	if from.Stream { // addr is only valid for the response

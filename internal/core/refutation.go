@@ -27,6 +27,7 @@ type refutation struct {
 	verdict   verdict
 	conflict  conflict
 	successor successor
+	namesake  namesake
 	probation probation
 	reach     reach
 	withheld  bool // a change of the local member is not gossiped yet
@@ -46,6 +47,7 @@ func (r *refutation) tick() {
 	r.reclaimName()
 	r.endProbation()
 	r.advanceCheck()
+	r.remindNamesake()
 }
 
 func (r *refutation) deadline() time.Duration {

@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/protocol"
+	"github.com/swim-go/swim/wire"
 )
 
 // answer is the result of a request that a caller waits for: the name of the
@@ -73,5 +75,12 @@ func (n *Node) joined(e *core.Event) {
 		n.waiters.answer(e.Seq, answer{by: e.By})
 	} else if m, ok := n.directory.Member(e.By); ok {
 		n.states.begin(m, true)
+	}
+}
+
+// answerSized ends the wait for a ping of PingSizes, if an ack is for one.
+func (ws waiters) answerSized(ack *wire.Message) {
+	if ack.Seq >= protocol.FirstSizedSeq && ws[ack.Seq].to == ack.Sender.Name {
+		ws.answer(ack.Seq, answer{})
 	}
 }

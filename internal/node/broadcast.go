@@ -68,9 +68,9 @@ func (n *Node) Broadcast(ctx context.Context, channel, key string, payload []byt
 		return n.cfg.Errors.Size("key", len(key), protocol.MaxKeyBytes)
 	}
 	return n.enqueue(ctx, func(now time.Duration) (queued bool, err error) {
-		if other := &n.namesake; n.replaced() {
+		if n.machine.Replaced() {
 			return false, fmt.Errorf("swim: a later process at %s uses the name %q, so other members ignore the broadcasts of this one; "+
-				"give each node a Config.Name of its own", other.Addr, other.Name)
+				"give each node a Config.Name of its own", n.machine.Namesake().Addr, n.directory.Self())
 		}
 		result := n.broadcasts.Broadcast(now, channel, key, payload)
 		if result == broadcast.TooLarge {
@@ -93,7 +93,7 @@ func (n *Node) finishBroadcasts(ctx context.Context) {
 	for {
 		var space <-chan struct{}
 		err := n.do(ctx, func(now time.Duration) {
-			if !n.broadcasts.Settled(now) || n.paths.check.name != "" { // they may have to be repeated
+			if !n.broadcasts.Settled(now) || n.paths.Checking() { // they may have to be repeated
 				space = n.awaitQueue()
 			}
 		})

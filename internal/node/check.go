@@ -8,7 +8,7 @@ import (
 
 	"github.com/swim-go/swim/internal/core"
 	"github.com/swim-go/swim/internal/envelope"
-	"github.com/swim-go/swim/wire"
+	"github.com/swim-go/swim/internal/pathsize"
 )
 
 // Counters and records tell the past. Package ops/status uses these checks to
@@ -110,88 +110,48 @@ func (n *Node) AnyPort() bool { return n.layers.anyPort }
 // PacketSizes returns the size of a packet that passes any path, and the
 // maximum size. They are equal if no path can be too narrow.
 func (n *Node) PacketSizes() (safe, most int) {
-	if n.paths.safeBytes == 0 { // it never changes
+	if n.cfg.safeBytes() == 0 {
 		return n.cfg.PacketBytes, n.cfg.PacketBytes
 	}
-	return safePacketBytes, n.cfg.PacketBytes
-}
-
-// firstSizedSeq is the first Seq of the pings of PingSizes. The Machine ignores
-// the acks of such numbers.
-const firstSizedSeq = 7 << 29
-
-// sizedPing is a ping of PingSizes that waits for its ack.
-type sizedPing struct {
-	name  string
-	index int
-	acked chan<- int // has room for index
+	return pathsize.SafePacketBytes, n.cfg.PacketBytes
 }
 
 // PingSizes sends a member one ping for each size at once, and reports which
 // were answered before ctx ended. A size is that of the packet, or 0 for the
 // shortest. It returns nil if it has sent nothing.
 func (n *Node) PingSizes(ctx context.Context, name string, sizes []int) []bool {
-	p, acked := &n.paths, make(chan int, len(sizes))
 	var seqs []uint32
+	acks := make([]chan answer, len(sizes))
 	_ = n.do(ctx, func(time.Duration) { // seqs stays empty after an error
 		to, known := n.machine.Member(name)
 		if !known || n.hasLeft() || n.layers.guest != nil {
 			return
 		}
-		if p.sized == nil {
-			p.sized = make(map[uint32]sizedPing)
-		}
 		for i, size := range sizes {
-			p.sizedSeq = (p.sizedSeq + 1) | firstSizedSeq
-			p.sized[p.sizedSeq], seqs = sizedPing{name, i, acked}, append(seqs, p.sizedSeq)
-			m := n.newPing(name, p.sizedSeq)
-			if size > 0 {
-				n.padExactly(m, size-(n.cfg.PacketBytes-n.cfg.Machine.PacketBytes))
-			}
-			_ = n.port.send(&core.Packet{To: to.Addr, Msg: m}, i, false) // the port counts errors
+			seq := n.paths.PingSized(to, size-(n.cfg.PacketBytes-n.cfg.Machine.PacketBytes), n.cfg.Codec.Append)
+			acks[i], seqs = make(chan answer, 1), append(seqs, seq)
+			n.waiters.add(seq, waiter{ctx: ctx, ended: acks[i], to: name})
+			n.sendPathPings(i < burst)
 		}
 	})
 	if len(seqs) == 0 {
 		return nil
 	}
-	defer n.look(func() {
-		if n.context.Err() == nil { // otherwise this may not have the turn
-			for _, seq := range seqs {
-				delete(p.sized, seq)
-			}
-		}
-	})
 	answered := make([]bool, len(sizes))
-	for range sizes {
+	for i, ack := range acks {
 		select {
-		case i := <-acked:
+		case <-ack:
 			answered[i] = true
 		case <-ctx.Done():
-			return answered
+			answered[i] = len(ack) > 0
 		}
 	}
+	_ = n.do(n.context, func(time.Duration) { // a closed node needs no waiters removed
+		for _, seq := range seqs {
+			n.waiters.remove(seq)
+		}
+	})
 	return answered
-}
-
-// padExactly pads a ping to size bytes as they are encoded. Codec.Size is only
-// an upper bound, so the limit of a path would seem higher than it is.
-func (n *Node) padExactly(m *wire.Message, size int) {
-	n.pad(m, size)
-	if data, err := n.cfg.Codec.Append(nil, m); err == nil && len(data) < size {
-		shorter := m.Payload
-		n.pad(m, n.cfg.Codec.Size(m)+size-len(data))
-		if data, err = n.cfg.Codec.Append(data[:0], m); err != nil || len(data) > size {
-			m.Payload = shorter
-		}
-	}
-}
-
-// noteSizedAck passes on an ack if PingSizes waits for it.
-func (p *paths) noteSizedAck(m *wire.Message) {
-	if ping, waits := p.sized[m.Seq]; waits && m.Sender.Name == ping.name {
-		delete(p.sized, m.Seq)
-		ping.acked <- ping.index
-	}
 }
 
 // retries lets other goroutines ask one to repeat its periodic work now.
@@ -235,4 +195,43 @@ func (r retries) sleep(d time.Duration, closing <-chan struct{}, retry func()) b
 			close(done)
 		}
 	}
+}
+
+// Replaced reports whether the members follow a later process with the name of
+// this node.
+func (n *Node) Replaced() (replaced bool) {
+	n.look(func() { replaced = n.machine.Replaced() })
+	return replaced
+}
+
+// silentTime is the time after which a silent namesake is checked no more.
+const silentTime = 10 * time.Minute
+
+// Namesake returns the address of another process with the name of this node,
+// if that process still runs.
+func (n *Node) Namesake(ctx context.Context) string {
+	var other core.Namesake
+	n.look(func() { other = n.machine.Namesake() })
+	if other.Addr == "" || other.Ended {
+		return ""
+	}
+	var o Occupant
+	if other.Addr != n.directory.Local().Addr { // in a graceful restart, either may respond
+		o = n.Check(ctx, other.Addr)
+	}
+	runs := false
+	_ = n.do(n.context, func(now time.Duration) { // a closed node has no conflict
+		switch latest := n.machine.Namesake(); {
+		case latest.Addr != other.Addr || latest.Ended:
+		case o != Occupant{} || now-latest.SeenAt > silentTime:
+			runs = o.Name == n.directory.Self()
+			n.machine.NamesakeChecked(now, runs)
+		default:
+			runs = now-latest.SeenAt < core.ConflictPeriods*n.cfg.Machine.ProbeInterval
+		}
+	})
+	if !runs {
+		return ""
+	}
+	return other.Addr
 }

@@ -6,6 +6,8 @@ import (
 	"errors"
 	"sync/atomic"
 	"time"
+
+	"github.com/swim-go/swim/internal/protocol"
 )
 
 // longPingBytes is the padding of the ping of CheckStream. It fills a segment of
@@ -33,12 +35,12 @@ func (n *Node) CheckStream(ctx context.Context, name, addr string) StreamResult 
 	var accepted atomic.Bool
 	results := make(chan error, checkTries)
 	begin := func(time.Duration) { // in the loop; see nameAt
-		ping := clone(n.newPing(name, firstSizedSeq))
+		ping := n.paths.NewPing(name, protocol.FirstSizedSeq)
 		ping.Payload = padding
 		n.runOnce(func() {
 			err := errNotReturned
 			defer func() { results <- err }()
-			err = n.port.exchange(ctx, 0, addr, ping, &acceptance{report: func() { accepted.Store(true) }}, misnamed)
+			err = n.port.exchange(ctx, 0, addr, &ping, &acceptance{report: func() { accepted.Store(true) }}, misnamed)
 		}, nil)
 	}
 	again := time.NewTimer(0)

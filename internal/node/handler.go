@@ -17,11 +17,7 @@ func (n *Node) admitPacket(in *inbound, now time.Duration) bool {
 		return false
 	}
 	n.logMisnamed(in)
-	err := n.admission.vetSender(&in.msg)
-	if err != nil && in.msg.Kind == protocol.SyncReply { // it ends the join, as it does over a stream
-		n.failed(failure{seq: in.msg.Seq, kind: protocol.Sync, stream: true, err: err})
-	}
-	return err == nil
+	return true
 }
 
 // logMisnamed logs a message in another's name, which the Machine will drop. The

@@ -30,8 +30,6 @@ const (
 	// outboxForUnknown is the part of it that responses to unknown sources
 	// can use: a flood of requests must not crowd out our own probes.
 	outboxForUnknown = outboxPackets / 2
-	// burst is the number of packets after an input that are sent at once.
-	burst = 4
 	// slowPacket is the time to send a packet that shows that the network is
 	// slow. Then the writer sends all packets for the time slowTime.
 	slowPacket = 5 * time.Millisecond
@@ -48,30 +46,19 @@ type outbound struct {
 	kind uint8
 }
 
-// isRequest reports whether the Machine needs to know that a message of that
-// kind was not sent.
-func isRequest(k uint8) bool {
-	switch k {
-	case protocol.Ping, protocol.PingReq, protocol.Sync, protocol.Compare, protocol.Fetch, protocol.User:
-		return true
-	}
-	return false
-}
 
-// awaitsResponse reports whether a packet is a request that has a number.
-func awaitsResponse(kind uint8, seq uint32) bool { return seq != 0 && isRequest(kind) }
 
 // errDropped reports a packet that could not be encoded, or found the outbox
 // full.
 var errDropped = errors.New("swim: the packet was dropped")
 
-// send encodes a packet and sends it, or passes it to the writer. The packet is
-// the one with index i after an input. unknown reports that it responds to an
-// unknown source. The caller has the turn.
+// send encodes a packet and sends it, or passes it to the writer. Only with
+// direct may it send the packet itself. unknown reports that the packet responds
+// to an unknown source. The caller has the turn.
 //
 // The error is errDropped, or that of the Sealer or the Transport. The writer
 // reports its errors to the handler.
-func (p *port) send(packet *core.Packet, i int, unknown bool) error {
+func (p *port) send(packet *core.Packet, direct, unknown bool) error {
 	most := p.cfg.messageBytes
 	out, _ := p.outbounds.Get().(*outbound)
 	if out == nil {
@@ -85,7 +72,7 @@ func (p *port) send(packet *core.Packet, i int, unknown bool) error {
 	out.data = data
 	o, now := &p.outbox, p.clock.elapsed()
 	switch {
-	case i < burst && p.layers.prompt && len(o.waiting) == 0 && p.writing.Load() == 0 && now >= o.slowUntil:
+	case direct && p.layers.prompt && len(o.waiting) == 0 && p.writing.Load() == 0 && now >= o.slowUntil:
 		return p.sendNow(out, now)
 	case unknown && len(o.waiting) >= outboxForUnknown:
 		return p.drop(out, &p.counters.ResponsesFull)
@@ -160,7 +147,7 @@ func (p *port) writePackets(waiting <-chan *outbound) {
 			var err error
 			packet, err = p.write(packet[:0], out)
 			p.writing.Store(0)
-			if err != nil && awaitsResponse(out.kind, out.seq) {
+			if err != nil && protocol.AwaitsResponse(out.kind, out.seq) {
 				p.handler.failed(failure{seq: out.seq, kind: out.kind, err: err})
 			}
 			p.outbounds.Put(out)

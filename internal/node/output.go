@@ -9,7 +9,6 @@ import (
 
 	"github.com/swim-go/swim/internal/core"
 	"github.com/swim-go/swim/internal/protocol"
-	"github.com/swim-go/swim/wire"
 )
 
 // flush passes on the outputs of the Machine's last input once. The input was the
@@ -30,6 +29,10 @@ func (n *Node) flush(in *inbound) {
 	n.machine.ClearOutputs() // a command may give the Machine no input before the next flush
 }
 
+// burst is the number of packets after an input that are sent at once. The
+// port's writer sends the rest.
+const burst = 4
+
 // transmit passes on packets. Responses over a stream are for the message in.
 func (n *Node) transmit(packets []core.Packet, in *inbound) {
 	for i := range packets {
@@ -44,17 +47,16 @@ func (n *Node) transmit(packets []core.Packet, in *inbound) {
 			w := n.waiters[p.Msg.Seq]
 			n.port.dial(w.ctx, w.dialTime, p)
 		default:
-			if err := n.sendPacket(p, i, in != nil && in.unknown); err != nil {
-				n.notSent(p.Msg, err)
-			}
+			n.sendPacket(p, i < burst, in != nil && in.unknown)
 		}
 	}
 }
 
-// notSent notes a packet that was not sent, if it is a request. The Machine is
-// told later, since its outputs are still being passed on.
-func (n *Node) notSent(m *wire.Message, err error) {
-	if !awaitsResponse(m.Kind, m.Seq) {
+// send sends a packet as it is. If a request is not sent, the Machine is told
+// later, since its outputs are still being passed on.
+func (n *Node) send(p *core.Packet, direct, unknown bool) {
+	m, err := p.Msg, n.port.send(p, direct, unknown)
+	if err == nil || !protocol.AwaitsResponse(m.Kind, m.Seq) {
 		return
 	}
 	if !errors.Is(err, errDropped) {
@@ -108,7 +110,6 @@ func (n *Node) publish(e *core.Event, in *inbound) {
 	case core.AddressChecked:
 		n.addressChecked(e)
 	case core.Conflicted:
-		n.namesake, n.conflict.addr = e.After, cmp.Or(e.After.Addr, n.conflict.addr)
 		n.log.warn("another process uses this node's name", "name", e.After.Name, "addr", e.After.Addr)
 	default:
 		n.logEvent(e)
@@ -152,8 +153,12 @@ func (n *Node) logEvent(e *core.Event) {
 // rejected reports a node that was rejected: this one by a member, or another by
 // this one.
 func (n *Node) rejected(e *core.Event) {
-	if e.By == "" {
+	switch e.By {
+	case "":
 		n.port.noteRefusal(e.After.Addr, "Refused")
+	case n.directory.Self():
+		n.waiters.answer(e.Seq, answer{err: refusal{n.cfg.Errors.Refused(e.By, e.Text)}})
+		return
 	}
 	if e.Seq == 0 && !n.warnings.Allow(n.clock.elapsed(), "") {
 		return // packets from anywhere can cause it, and must not fill a log

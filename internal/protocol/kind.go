@@ -66,9 +66,6 @@ const (
 	kinds = iota
 )
 
-// FirstWatchSeq is the first Seq of package watch. Those of package core are
-// lower, since an ack does not say to which of the two it belongs.
-const FirstWatchSeq = 1 << 31
 
 // ValidKind reports whether kind is one of the kinds above.
 func ValidKind(kind uint8) bool { return kind >= 1 && kind <= kinds }
@@ -78,6 +75,15 @@ func IsBroadcast(kind uint8) bool { return kind == Broadcast || kind == Fetch ||
 
 // IsWatch reports whether messages of that kind are for package watch.
 func IsWatch(kind uint8) bool { return kind >= Watch && kind <= Looked }
+
+// IsRequest reports whether a Machine needs to know that a message of that kind
+// was not sent.
+func IsRequest(kind uint8) bool {
+	return kind == Ping || kind == PingReq || kind == Sync || kind == Compare || kind == Fetch || kind == User
+}
+
+// AwaitsResponse reports whether a message is a request that has a number.
+func AwaitsResponse(kind uint8, seq uint32) bool { return seq != 0 && IsRequest(kind) }
 
 // KindName returns the name of a kind for logs and tests.
 func KindName(kind uint8) string { return wire.KindName(kind) }

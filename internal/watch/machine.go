@@ -161,8 +161,7 @@ func (m *Machine) send(to string, kind uint8, seq uint32, name string, epoch uin
 
 func (m *Machine) next() uint32 {
 	m.seq++
-	m.seq |= protocol.FirstWatchSeq
-	return m.seq
+	return protocol.WatchSeq(m.seq)
 }
 
 // Deadline returns the time at which Tick next has work.

@@ -34,9 +34,10 @@ var arrows = map[string][]string{
 	"tags":                     {"std"},
 	"seeds":                    {"std", "internal/secret", "internal/textfile", "internal/address", "internal/sockerr"},
 	"internal/watch":           {"std", "internal/core", "wire", "internal/protocol"},
+	"internal/pathsize":        {"std", "internal/core", "wire", "internal/protocol"},
 	"interop":                  {"std", "codec", "internal/envelope", "internal/guest", "internal/protocol", "internal/unwrap", "transport", "wire", "+github.com/hashicorp/go-msgpack/v2"},
 	"internal/guest":           {"std", "wire", "internal/protocol"},
-	"internal/node":            {"std", "internal/guest", "internal/address", "internal/atomicfile", "internal/compress", "internal/broadcast", "internal/watch", "internal/core", "internal/directory", "internal/envelope", "internal/ledger", "internal/netaddr", "internal/ratelimit", "internal/sockerr", "internal/secret", "internal/textfile", "internal/unwrap", "tags", "transport", "wire", "internal/protocol"},
+	"internal/node":            {"std", "internal/guest", "internal/address", "internal/atomicfile", "internal/compress", "internal/broadcast", "internal/watch", "internal/pathsize", "internal/core", "internal/directory", "internal/envelope", "internal/ledger", "internal/netaddr", "internal/ratelimit", "internal/sockerr", "internal/secret", "internal/textfile", "internal/unwrap", "tags", "transport", "wire", "internal/protocol"},
 	"internal/directory":       {"std", "internal/core", "internal/netaddr", "internal/protocol", "wire"},
 	"internal/address":         {"std", "+github.com/hashicorp/go-sockaddr"},
 	"internal/atomicfile":      {"std", "internal/secret"},
@@ -107,7 +108,7 @@ func TestImportRulesCatch(t *testing.T) {
 
 // The Machines depend on their inputs alone.
 func TestMachinesHaveNoClockAndNoGlobalRandomness(t *testing.T) {
-	for _, file := range slices.Concat(goFiles(t, "internal/core"), goFiles(t, "internal/health"), goFiles(t, "internal/broadcast"), goFiles(t, "internal/watch")) {
+	for _, file := range slices.Concat(goFiles(t, "internal/core"), goFiles(t, "internal/health"), goFiles(t, "internal/broadcast"), goFiles(t, "internal/watch"), goFiles(t, "internal/pathsize")) {
 		bytes, err := os.ReadFile(file)
 		if err != nil {
 			t.Fatal(err)

@@ -8,18 +8,8 @@ import (
 	"github.com/swim-go/swim/internal/protocol"
 )
 
-// The numbers of a Node's rule for seeds, with the names that they have in
-// internal/node. A test compares them.
-const (
-	minSeekPause = time.Second
-	maxSeekAddrs = 3
-	seekShare    = 4
-	seedTimeout  = time.Minute
-)
-
-// Seekers are nodes that look for members at seeds, as a Node with seeds does: when
-// it starts, and while it is alone or isolated. Otherwise a few nodes of the cluster
-// at a time ask a seed at whose address they know no live member.
+// Seekers are nodes that look for members at seeds, by the same
+// [core.SeedSchedule] as a Node.
 type Seekers struct {
 	// Asked is the number of requests to seeds by all nodes.
 	Asked int
@@ -36,9 +26,9 @@ func Seek(s *Sim, seeds ...string) *Seekers {
 	k := &Seekers{s: s, seeds: seeds, seeking: make(map[*Node]*seeker)}
 	onEvent := s.OnEvent
 	s.OnEvent = func(n *Node, e *core.Event) {
-		if e.Seq != asking && (e.Kind == core.Synced || e.Kind == core.Unanswered || e.Kind == core.Refused) {
+		if e.Kind == core.Synced || e.Kind == core.Unanswered || e.Kind == core.Refused {
 			if x := k.seeking[n]; x != nil {
-				x.answered(e.Seq)
+				x.answered(e.Seq, e.Kind == core.Synced)
 			}
 		}
 		if onEvent != nil {
@@ -50,60 +40,56 @@ func Seek(s *Sim, seeds ...string) *Seekers {
 
 // Start makes a node look for members until its process ends.
 func (k *Seekers) Start(n *Node) {
-	x := &seeker{Seekers: k, n: n, life: n.life, pause: minSeekPause}
+	x := &seeker{Seekers: k, n: n, life: n.life, schedule: core.NewSeedSchedule(k.s.Params.SeedInterval), open: make(map[uint32]bool)}
 	k.seeking[n] = x
-	k.s.At(k.s.now, x.round)
+	x.after(0, x.round)
 }
 
 // Stop makes a node cease to look for members.
 func (k *Seekers) Stop(n *Node) { delete(k.seeking, n) }
 
-// seeker looks for members during one life of a node, in rounds. A round ends when
-// each of its requests has a response or has failed.
+// seeker looks for members during one life of a node, in rounds. A round ends
+// when each of its seeds has responded, has failed or was skipped.
 type seeker struct {
 	*Seekers
-	n      *Node
-	life   int
-	cutOff bool          // the node was isolated when the last round began
-	pause  time.Duration // until the next round, if no member is found
-	asked  []uint32      // open requests of this round; see asking
-	rounds int
+	n        *Node
+	life     int
+	schedule core.SeedSchedule
+
+	work              core.SeedRound
+	pending, accepted int             // the numbers of seeds in this round
+	open              map[uint32]bool // requests, by Seq
 }
 
-// asking is in the list of open requests until all are sent, so that a round does not
-// end when the first fails at once. No request has this number.
-const asking = 0
-
-// over reports whether the node has ceased to look for members.
-func (x *seeker) over() bool {
-	return x.seeking[x.n] != x || !x.n.up || x.n.life != x.life || x.n.leaving
+// after calls fn after a delay, unless the search has ended by then.
+func (x *seeker) after(delay time.Duration, fn func()) {
+	x.s.At(x.s.now+delay, func() {
+		switch {
+		case x.seeking[x.n] != x || !x.n.up || x.n.life != x.life || x.n.leaving:
+		case x.n.stall == frozen: // its timer is late
+			x.after(core.MinSeedPause, fn)
+		default:
+			fn()
+		}
+	})
 }
-
-func (x *seeker) alone() bool { return x.n.M.Len() <= 1 }
 
 func (x *seeker) round() {
-	switch {
-	case x.over():
+	var found []string
+	switch x.work = x.schedule.Begin(x.n.M.Situation()); {
+	case x.work == core.NoMoreRounds:
 		return
-	case x.n.stall == frozen: // its timer is late
-		x.s.At(x.s.now+minSeekPause, x.round)
-		return
+	case x.work == core.FindCluster:
+		found = x.resolve()
+	case core.LooksAround(x.n.M.Len(), x.s.rng):
+		found = slices.DeleteFunc(x.resolve(), x.livesAt)
+		found = found[:min(len(found), core.EnoughSeeds)]
 	}
-	x.rounds++
-	x.asked = append(x.asked[:0], asking)
-	wasCutOff := x.cutOff
-	x.cutOff = x.n.M.Isolated()
-	found := x.resolve()
-	if x.alone() || x.cutOff || wasCutOff {
-		x.ask(found[:min(len(found), maxSeekAddrs)])
-	} else {
-		x.lookAround(found)
+	x.pending, x.accepted = len(found), 0
+	for i, addr := range found {
+		x.after(core.SeedDelay(i), func() { x.ask(addr) })
 	}
-	if len(x.asked) > 1 {
-		round := x.rounds
-		x.s.At(x.s.now+x.patience(), func() { x.abandon(round) })
-	}
-	x.answered(asking)
+	x.endSeeds(0)
 }
 
 // resolve returns the addresses of the other seeds, in random order.
@@ -117,70 +103,50 @@ func (x *seeker) resolve() (found []string) {
 	return found
 }
 
-// lookAround asks one seed at whose address no live member is known. On average
-// seekShare nodes of the cluster do so in each interval.
-func (x *seeker) lookAround(found []string) {
-	if x.s.rng.IntN(x.n.M.Len()) >= seekShare {
+// livesAt reports whether the node knows a live member at addr.
+func (x *seeker) livesAt(addr string) bool {
+	m, ok := x.n.M.Member(x.s.byAddr[addr].Name)
+	return ok && protocol.Live(m.State)
+}
+
+// ask joins a seed, unless other seeds have made that needless.
+func (x *seeker) ask(addr string) {
+	if x.accepted >= core.EnoughSeeds || x.accepted > 0 && x.livesAt(addr) {
+		x.endSeeds(1)
 		return
 	}
-	for m := range x.n.M.Members() {
-		if protocol.Live(m.State) {
-			found = slices.DeleteFunc(found, func(addr string) bool { return addr == m.Addr })
-		}
-	}
-	x.ask(found[:min(len(found), 1)])
-}
-
-func (x *seeker) ask(addrs []string) {
-	for _, addr := range addrs {
-		x.Asked++
-		seq := x.n.M.Rejoin(x.n.clock(x.s.now), addr)
-		x.asked = append(x.asked, seq) // before settle, which can end the request
-		x.s.settle(x.n)
-	}
-}
-
-// patience returns the time that a round waits for responses. A request whose stream
-// times out ends without an event.
-func (x *seeker) patience() time.Duration {
+	x.Asked++
+	seq := x.n.M.Rejoin(x.n.clock(x.s.now), addr)
+	x.open[seq] = true // before settle, which can end the request
+	x.s.settle(x.n)
+	patience := core.SeedTimeout
 	if x.s.Net.Streams && x.s.Net.StreamTime > 0 {
-		return x.s.Net.StreamTime
+		patience = x.s.Net.StreamTime // a stream that times out may cause no event
 	}
-	return seedTimeout
+	x.after(patience, func() {
+		if x.open[seq] {
+			x.n.M.Abandon(x.n.clock(x.s.now), seq)
+			x.s.settle(x.n)
+			x.answered(seq, false)
+		}
+	})
 }
 
-// abandon ends a round that takes too long.
-func (x *seeker) abandon(round int) {
-	if x.rounds != round || x.over() {
+// answered ends a request, if it is open.
+func (x *seeker) answered(seq uint32, accepted bool) {
+	if !x.open[seq] {
 		return
 	}
-	for len(x.asked) > 0 {
-		seq := x.asked[0]
-		x.n.M.Abandon(x.n.clock(x.s.now), seq)
-		x.s.settle(x.n)
-		x.answered(seq)
+	if delete(x.open, seq); accepted {
+		x.accepted++
 	}
+	x.endSeeds(1)
 }
 
-// answered removes a request from the open ones. The last one ends the round.
-func (x *seeker) answered(seq uint32) {
-	i := slices.Index(x.asked, seq)
-	if i < 0 {
-		return
+// endSeeds counts seeds as done. If none is pending, it schedules the next round.
+func (x *seeker) endSeeds(count int) {
+	if x.pending -= count; x.pending == 0 {
+		failed := x.work == core.FindCluster && x.accepted == 0
+		x.after(x.schedule.End(x.n.M.Situation(), failed, x.s.rng), x.round)
 	}
-	if x.asked = slices.Delete(x.asked, i, i+1); len(x.asked) == 0 && !x.over() {
-		x.rest()
-	}
-}
-
-// rest schedules the next round.
-func (x *seeker) rest() {
-	wait := x.s.Params.SeedInterval
-	if x.alone() || x.n.M.Isolated() {
-		wait = min(x.pause, wait)
-		x.pause = min(2*x.pause, x.s.Params.SeedInterval)
-	} else {
-		x.pause = minSeekPause
-	}
-	x.s.At(x.s.now+wait*3/4+time.Duration(x.s.rng.Int64N(int64(wait/2)+1)), x.round)
 }

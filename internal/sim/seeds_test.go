@@ -1,13 +1,7 @@
 package sim
 
 import (
-	"bytes"
 	"fmt"
-	"go/ast"
-	"go/format"
-	"go/parser"
-	"go/token"
-	"maps"
 	"testing"
 	"time"
 
@@ -75,21 +69,43 @@ func TestWhoIsAloneAsksEverLater(t *testing.T) {
 		s.Vanish(s.Start(name))
 	}
 	var rounds []time.Duration
+	delay := core.SeedDelay(3) // of the last seed
 	s.OnPacket = func(_ *Node, p *core.Packet) {
-		if p.Msg.Kind == protocol.Sync && p.Stream && (len(rounds) == 0 || rounds[len(rounds)-1] != s.Now()) {
+		if p.Msg.Kind == protocol.Sync && p.Stream && (len(rounds) == 0 || s.Now() > rounds[len(rounds)-1]+delay) {
 			rounds = append(rounds, s.Now())
 		}
 	}
 	s.Run(10 * time.Minute)
-	if len(rounds) < 10 || rounds[0] != 0 || k.Asked != maxSeekAddrs*len(rounds) {
+	if len(rounds) < 10 || rounds[0] != 0 || k.Asked != 4*len(rounds) {
 		t.Fatalf("%d asked in rounds at %v", k.Asked, rounds)
 	}
-	pause := minSeekPause
+	pause := core.MinSeedPause
 	for i := range rounds[1:] {
-		if got := rounds[i+1] - rounds[i] - StreamTime; got < pause*3/4 || got > pause*5/4 {
+		if got := rounds[i+1] - rounds[i] - delay - StreamTime; got < pause*3/4 || got > pause*5/4 {
 			t.Errorf("round %d comes %v after the end of the one before, want about %v", i+1, got, pause)
 		}
 		pause = min(2*pause, seedInterval)
+	}
+}
+
+// A node asks no further seeds if enough have accepted it, or if they are
+// members of the cluster that has accepted it.
+func TestNeedlessSeedsAreSkipped(t *testing.T) {
+	names := []string{"b", "c", "d", "e", "f"}
+	for _, oneCluster := range []bool{false, true} {
+		s := New(1)
+		k := seek(s, 1, names...)
+		for _, name := range names {
+			s.Start(name)
+		}
+		if oneCluster { // with silent seeds, so that too few accept
+			s.Introduce(s.nodes[1:])
+			s.Vanish(s.Node("b"))
+			s.Vanish(s.Node("c"))
+		}
+		if s.Run(time.Second); k.Asked != core.EnoughSeeds {
+			t.Errorf("one cluster: %v; %d seeds asked", oneCluster, k.Asked)
+		}
 	}
 }
 
@@ -119,8 +135,8 @@ func TestRoundsEndWithTheAnswers(t *testing.T) {
 	}
 }
 
-// In a cluster of any size a few members ask a seed in each interval, and only a seed at
-// whose address they know no live member.
+// In a cluster of any size a few members ask seeds in each interval, and only
+// seeds at whose addresses they know no live member.
 func TestFewLookAround(t *testing.T) {
 	testenv.Exhaustive(t)
 	for _, n := range []int{3, 16, 64} {
@@ -137,7 +153,7 @@ func TestFewLookAround(t *testing.T) {
 			before := k.Asked
 			const intervals = 40
 			s.Run(s.Now() + intervals*seedInterval)
-			got, want := k.Asked-before, intervals*min(n, seekShare)
+			got, want := k.Asked-before, 2*intervals*min(n, core.SeedShare) // both dead seeds
 			if !dead && got > 0 {
 				t.Errorf("%d members ask %d times where all seeds live", n, got)
 			}
@@ -156,17 +172,21 @@ func TestWhoIsCutOffAsks(t *testing.T) {
 	k := seek(s, 4, "n1", "n2", "n3")
 	s.Introduce(s.nodes)
 	s.Run(time.Minute)
-	if k.Asked != 0 {
+	k.Asked = 0 // each node asks when it starts
+	if s.Run(5 * time.Minute); k.Asked != 0 {
 		t.Fatalf("%d asked when all live", k.Asked)
 	}
 	s.Net.Partition([]string{"n0"})
-	s.Run(s.Now() + 5*time.Minute)
+	s.RunUntil(time.Hour, func() bool { return k.Asked >= core.EnoughSeeds })
+	if got := s.nodes[0].M.Situation(); got != core.CutOff {
+		t.Fatalf("it asks in situation %d", got)
+	}
 	cut := k.Asked
 	s.Net.Heal()
 	s.Run(s.Now() + 2*time.Minute)
 	healed := k.Asked
 	s.Run(s.Now() + 10*time.Minute)
-	if cut < maxSeekAddrs || healed == cut || k.Asked != healed {
+	if healed == cut || k.Asked != healed {
 		t.Errorf("%d asked when cut off, %d by the end, %d later", cut, healed, k.Asked)
 	}
 }
@@ -220,43 +240,4 @@ func TestSeekingGoesOnInPackets(t *testing.T) {
 	if problem := Disagreement(s); problem != "" || k.Asked < 4 || k.Asked > 40 {
 		t.Errorf("%d asked; %s", k.Asked, problem)
 	}
-}
-
-// The same constants under the same names have the same values in package node.
-func TestSeekersHaveTheNumbersOfNodes(t *testing.T) {
-	ours, theirs := constants(t, "seeds.go"), constants(t, "../node/seek.go")
-	delete(ours, "asking")
-	if len(ours) != 4 {
-		t.Errorf("constants %v", ours)
-	}
-	maps.DeleteFunc(theirs, func(name, _ string) bool { return ours[name] == "" })
-	if !maps.Equal(ours, theirs) {
-		t.Errorf("here %v, in package node %v", ours, theirs)
-	}
-}
-
-// constants returns the constants of a file as source text.
-func constants(t *testing.T, path string) map[string]string {
-	t.Helper()
-	files := token.NewFileSet()
-	file, err := parser.ParseFile(files, path, nil, 0)
-	if err != nil {
-		t.Fatal(err)
-	}
-	all := make(map[string]string)
-	for _, d := range file.Decls {
-		if g, ok := d.(*ast.GenDecl); ok && g.Tok == token.CONST {
-			for _, spec := range g.Specs {
-				v := spec.(*ast.ValueSpec)
-				for i := range v.Values {
-					var text bytes.Buffer
-					if err := format.Node(&text, files, v.Values[i]); err != nil {
-						t.Fatal(err)
-					}
-					all[v.Names[i].Name] = text.String()
-				}
-			}
-		}
-	}
-	return all
 }

@@ -7,28 +7,33 @@ import (
 	"sync"
 	"time"
 
-	"github.com/hashicorp/memberlist"
-
 	"github.com/swim-go/swim/transport"
 )
 
 // fabric is an endpoint in memory as a transport of memberlist. Each packet has
 // a buffer of its own size, since memberlist keeps it; over sockets memberlist
-// allocates 64 KiB for each.
-type fabric struct {
+// allocates 64 KiB for each. P and A are the types Packet and Address of either
+// module.
+type fabric[P ~packet, A ~address] struct {
 	*transport.Memory
-	packets chan *memberlist.Packet
+	packets chan *P
 	streams chan net.Conn
 	ended   chan struct{}
 	running sync.WaitGroup
 	ending  sync.Once
 }
 
-var _ memberlist.NodeAwareTransport = (*fabric)(nil)
+type packet = struct {
+	Buf       []byte
+	From      net.Addr
+	Timestamp time.Time
+}
 
-func newFabric(m *transport.Memory) *fabric {
-	f := &fabric{
-		Memory: m, packets: make(chan *memberlist.Packet), streams: make(chan net.Conn),
+type address = struct{ Addr, Name string }
+
+func newFabric[P ~packet, A ~address](m *transport.Memory) *fabric[P, A] {
+	f := &fabric[P, A]{
+		Memory: m, packets: make(chan *P), streams: make(chan net.Conn),
 		ended: make(chan struct{}),
 	}
 	f.running.Go(f.readPackets)
@@ -42,14 +47,14 @@ type endpoint string
 func (endpoint) Network() string  { return "memory" }
 func (e endpoint) String() string { return string(e) }
 
-func (f *fabric) readPackets() {
+func (f *fabric[P, A]) readPackets() {
 	buf := make([]byte, 64<<10)
 	for {
 		n, from, err := f.ReadPacket(buf)
 		if err != nil {
 			return
 		}
-		p := &memberlist.Packet{Buf: append([]byte(nil), buf[:n]...), From: endpoint(from), Timestamp: time.Now()}
+		p := &P{Buf: append([]byte(nil), buf[:n]...), From: endpoint(from), Timestamp: time.Now()}
 		select {
 		case f.packets <- p:
 		case <-f.ended:
@@ -58,7 +63,7 @@ func (f *fabric) readPackets() {
 	}
 }
 
-func (f *fabric) acceptStreams() {
+func (f *fabric[P, A]) acceptStreams() {
 	for {
 		c, err := f.AcceptStream()
 		if err != nil {
@@ -75,7 +80,7 @@ func (f *fabric) acceptStreams() {
 
 // FinalAdvertiseAddr and the methods below implement
 // memberlist.NodeAwareTransport.
-func (f *fabric) FinalAdvertiseAddr(string, int) (net.IP, int, error) {
+func (f *fabric[P, A]) FinalAdvertiseAddr(string, int) (net.IP, int, error) {
 	host, port, err := net.SplitHostPort(f.Addr())
 	if err != nil {
 		return nil, 0, err
@@ -84,29 +89,29 @@ func (f *fabric) FinalAdvertiseAddr(string, int) (net.IP, int, error) {
 	return net.ParseIP(host).To4(), p, err
 }
 
-func (f *fabric) WriteTo(b []byte, addr string) (time.Time, error) {
+func (f *fabric[P, A]) WriteTo(b []byte, addr string) (time.Time, error) {
 	return time.Now(), f.WritePacket(b, addr)
 }
 
-func (f *fabric) WriteToAddress(b []byte, to memberlist.Address) (time.Time, error) {
-	return f.WriteTo(b, to.Addr)
+func (f *fabric[P, A]) WriteToAddress(b []byte, to A) (time.Time, error) {
+	return f.WriteTo(b, address(to).Addr)
 }
 
-func (f *fabric) PacketCh() <-chan *memberlist.Packet { return f.packets }
+func (f *fabric[P, A]) PacketCh() <-chan *P { return f.packets }
 
-func (f *fabric) StreamCh() <-chan net.Conn { return f.streams }
+func (f *fabric[P, A]) StreamCh() <-chan net.Conn { return f.streams }
 
-func (f *fabric) DialTimeout(addr string, timeout time.Duration) (net.Conn, error) {
+func (f *fabric[P, A]) DialTimeout(addr string, timeout time.Duration) (net.Conn, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), timeout)
 	defer cancel()
 	return f.DialStream(ctx, addr)
 }
 
-func (f *fabric) DialAddressTimeout(to memberlist.Address, timeout time.Duration) (net.Conn, error) {
-	return f.DialTimeout(to.Addr, timeout)
+func (f *fabric[P, A]) DialAddressTimeout(to A, timeout time.Duration) (net.Conn, error) {
+	return f.DialTimeout(address(to).Addr, timeout)
 }
 
-func (f *fabric) Shutdown() error {
+func (f *fabric[P, A]) Shutdown() error {
 	f.ending.Do(func() { close(f.ended) })
 	err := f.Close()
 	f.running.Wait()

@@ -5,14 +5,11 @@ import (
 	"context"
 	"errors"
 	"io"
-	"sync"
-	"sync/atomic"
-	"time"
 
 	"github.com/hashicorp/memberlist"
-)
 
-const memberlistModule = "github.com/hashicorp/memberlist"
+	overswim "github.com/swim-go/swim/memberlist"
+)
 
 // Memberlist is github.com/hashicorp/memberlist with its DefaultLANConfig, and its
 // log discarded.
@@ -25,163 +22,90 @@ type Memberlist struct {
 
 // Name implements Library.
 func (l *Memberlist) Name() string {
-	return named("memberlist", memberlistModule, l.Variant)
+	return named("memberlist", "github.com/hashicorp/memberlist", l.Variant)
 }
 
-// Start implements Library.
+// Start implements Library. Keep [OverSwim.Start] the same.
 func (l *Memberlist) Start(ctx context.Context, name string, n *Network, w Watcher) (Node, error) {
 	if err := errors.Join(ctx.Err(), listening()); err != nil {
 		return nil, err
 	}
-	d := &memberlistDelegate{watch: w, seen: make(map[string]bool)}
 	cfg := memberlist.DefaultLANConfig()
+	queue := &memberlist.TransmitLimitedQueue{RetransmitMult: cfg.RetransmitMult}
+	d := newMemberlistNode(w, queue, func(n *memberlist.Node) (string, []byte) { return n.Name, n.Meta })
+	queue.NumNodes = d.members
 	cfg.Name, cfg.BindAddr, cfg.BindPort = name, "127.0.0.1", 0
 	cfg.Delegate, cfg.Events, cfg.LogOutput = d, d, io.Discard
 	cfg.EnableCompression = !l.Uncompressed
 	if l.Encrypted {
 		cfg.SecretKey = bytes.Repeat([]byte{1}, 32)
 	}
-	var lent *fabric
 	if n.memory != nil {
 		m, err := n.listen()
 		if err != nil {
 			return nil, err
 		}
-		lent = newFabric(m)
-		cfg.Transport = lent
-	}
-	d.queue = memberlist.TransmitLimitedQueue{
-		RetransmitMult: cfg.RetransmitMult,
-		NumNodes:       func() int { return int(d.live.Load()) },
+		cfg.Transport = newFabric[memberlist.Packet, memberlist.Address](m)
 	}
 	list, err := memberlist.Create(cfg)
 	if err != nil {
-		if lent != nil {
-			err = errors.Join(err, lent.Shutdown())
-		}
-		return nil, err
+		return nil, errors.Join(err, shutDown(cfg.Transport))
 	}
-	return &memberlistNode{list, d}, nil
+	d.list, d.addr = list, list.LocalNode().Address()
+	return d, nil
 }
 
 // Count implements Library. memberlist counts in the metrics of the whole
 // process.
-func (l *Memberlist) Count([]Node) Counts {
-	return Counts{
-		Packets: counted.packets.Load(), Bytes: counted.bytes.Load(), Suspicions: counted.suspicions.Load(),
+func (*Memberlist) Count([]Node) Counts { return counted.counts() }
+
+// OverSwim is memberlist's interface over swim, configured as [Memberlist] is.
+type OverSwim struct{}
+
+// Name implements Library.
+func (*OverSwim) Name() string { return named("overswim", "github.com/swim-go/swim/memberlist", "") }
+
+// Start implements Library.
+func (*OverSwim) Start(ctx context.Context, name string, n *Network, w Watcher) (Node, error) {
+	if err := errors.Join(ctx.Err(), listening()); err != nil {
+		return nil, err
 	}
-}
-
-// memberlistNode is a node of memberlist.
-type memberlistNode struct {
-	list     *memberlist.Memberlist
-	delegate *memberlistDelegate
-}
-
-func (n *memberlistNode) Addr() string { return n.list.LocalNode().Address() }
-
-// Join is limited by memberlist's TCPTimeout of 10 s, not by ctx.
-func (n *memberlistNode) Join(ctx context.Context, addr string) error {
-	if err := ctx.Err(); err != nil {
-		return err
-	}
-	_, err := n.list.Join([]string{addr})
-	return err
-}
-
-func (n *memberlistNode) SetMeta(ctx context.Context, meta string) error {
-	n.delegate.meta.Store(&meta)
-	timeout := time.Minute
-	if by, ok := ctx.Deadline(); ok {
-		timeout = max(time.Until(by), time.Millisecond)
-	}
-	return n.list.UpdateNode(timeout)
-}
-
-func (n *memberlistNode) Broadcast(_ context.Context, payload []byte) error {
-	n.delegate.first(payload)
-	return nil
-}
-
-func (n *memberlistNode) Kill() error { return n.list.Shutdown() }
-
-// memberlistDelegate passes events to a Watcher, and forwards broadcasts.
-// memberlist sends the broadcasts of a node only to the peers that this node
-// gossips with. To reach all members, each node has to queue every broadcast
-// that is new to it, as serf does.
-type memberlistDelegate struct {
-	watch Watcher
-	meta  atomic.Pointer[string]
-	queue memberlist.TransmitLimitedQueue
-	live  atomic.Int32 // members, this one included
-
-	mu   sync.Mutex
-	seen map[string]bool // payloads
-}
-
-// maxSeen is the maximum number of payloads in seen. An experiment sends fewer.
-const maxSeen = 4096
-
-// first queues a payload, and reports whether it is new to this node.
-func (d *memberlistDelegate) first(payload []byte) bool {
-	d.mu.Lock()
-	had := d.seen[string(payload)]
-	if !had {
-		if len(d.seen) == maxSeen {
-			clear(d.seen)
+	cfg := overswim.DefaultLANConfig()
+	queue := &overswim.TransmitLimitedQueue{RetransmitMult: cfg.RetransmitMult}
+	d := newMemberlistNode(w, queue, func(n *overswim.Node) (string, []byte) { return n.Name, n.Meta })
+	queue.NumNodes = d.members
+	cfg.Name, cfg.BindAddr, cfg.BindPort = name, "127.0.0.1", 0
+	cfg.Delegate, cfg.Events, cfg.LogOutput = d, d, io.Discard
+	if n.memory != nil {
+		m, err := n.listen()
+		if err != nil {
+			return nil, err
 		}
-		d.seen[string(payload)] = true
+		cfg.Transport = newFabric[overswim.Packet, overswim.Address](m)
 	}
-	d.mu.Unlock()
-	if !had {
-		d.queue.QueueBroadcast(broadcast(append([]byte(nil), payload...)))
+	list, err := overswim.Create(cfg)
+	if err != nil {
+		return nil, errors.Join(err, shutDown(cfg.Transport))
 	}
-	return !had
+	d.list, d.addr = list, list.LocalNode().Address()
+	return d, nil
 }
 
-// NodeMeta and the methods below implement memberlist.Delegate and
-// EventDelegate.
-func (d *memberlistDelegate) NodeMeta(int) []byte {
-	if m := d.meta.Load(); m != nil {
-		return []byte(*m)
+// Count implements Library.
+func (*OverSwim) Count([]Node) Counts { return counted.counts() }
+
+// shutDown ends the transport of a node that did not start, if it has one.
+func shutDown(t interface{ Shutdown() error }) error {
+	if t == nil {
+		return nil
 	}
-	return nil
+	return t.Shutdown()
 }
 
-func (d *memberlistDelegate) NotifyMsg(payload []byte) {
-	if d.first(payload) {
-		d.watch(Event{Kind: Heard, Text: string(payload)})
-	}
-}
-
-func (d *memberlistDelegate) GetBroadcasts(overhead, limit int) [][]byte {
-	return d.queue.GetBroadcasts(overhead, limit)
-}
-
-func (d *memberlistDelegate) LocalState(bool) []byte { return nil }
-
-func (d *memberlistDelegate) MergeRemoteState([]byte, bool) {}
-
-func (d *memberlistDelegate) NotifyJoin(n *memberlist.Node) {
-	d.live.Add(1)
-	d.watch(Event{Kind: Joined, Subject: n.Name, Text: string(n.Meta)})
-}
-
-func (d *memberlistDelegate) NotifyLeave(n *memberlist.Node) {
-	d.live.Add(-1)
-	d.watch(Event{Kind: Failed, Subject: n.Name})
-}
-
-func (d *memberlistDelegate) NotifyUpdate(n *memberlist.Node) {
-	d.watch(Event{Kind: Updated, Subject: n.Name, Text: string(n.Meta)})
-}
-
-// broadcast is a payload in a queue of memberlist.
-type broadcast []byte
-
-var _ memberlist.UniqueBroadcast = broadcast(nil)
-
-func (b broadcast) Invalidates(memberlist.Broadcast) bool { return false }
-func (b broadcast) Message() []byte                       { return b }
-func (b broadcast) Finished()                             {}
-func (b broadcast) UniqueBroadcast()                      {}
+// Both modules look for these optional methods.
+var (
+	_ memberlist.NodeAwareTransport = (*fabric[memberlist.Packet, memberlist.Address])(nil)
+	_ overswim.NodeAwareTransport   = (*fabric[overswim.Packet, overswim.Address])(nil)
+	_ memberlist.UniqueBroadcast    = broadcast[memberlist.Broadcast](nil)
+	_ overswim.UniqueBroadcast      = broadcast[overswim.Broadcast](nil)
+)

@@ -37,3 +37,7 @@ func (s *sink) IncrCounterWithLabels(key []string, by float32, _ []metrics.Label
 		s.suspicions.Add(1)
 	}
 }
+
+func (s *sink) counts() Counts {
+	return Counts{Packets: s.packets.Load(), Bytes: s.bytes.Load(), Suspicions: s.suspicions.Load()}
+}

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim"
-	"github.com/swim-go/swim/benchmarks/internal/cluster"
+	"github.com/swim-go/swim/benchmarks/internal/peer"
 	"github.com/swim-go/swim/benchmarks/internal/report"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/wire"
@@ -68,7 +68,7 @@ func (p *plan) amplify(ctx context.Context, r *report.Report, quick bool) error 
 	r.Note("Bytes are those of UDP's payload. Each request is sent while %d bytes of new metadata of each of %d members are queued. The largest", newsBytes, newsNodes)
 	r.Note("sum of answers within %v counts. The owner of the forged address has asked for none of them. QUIC allows a factor of 3 before", answerTime)
 	r.Note("an address is validated (RFC 9000, section 8.1).")
-	c, err := p.form(ctx, nil)
+	c, err := p.form(ctx, new(peer.Swim))
 	if err != nil {
 		return err
 	}
@@ -78,7 +78,8 @@ func (p *plan) amplify(ctx context.Context, r *report.Report, quick bool) error 
 	if quick {
 		tries = 1
 	}
-	all := requests(c.Nodes[0].Local(), c.Nodes[1].Local())
+	nodes := peer.SwimNodes(c.Nodes)
+	all := requests(nodes[0].Local(), nodes[1].Local())
 	ended := r.Progress.Steps(len(all) * tries)
 	for i := range all {
 		packet, err := encode("", &all[i].message)
@@ -87,10 +88,10 @@ func (p *plan) amplify(ctx context.Context, r *report.Report, quick bool) error 
 		}
 		packets, bytes := 0, 0
 		for try := range tries {
-			if err := p.news(ctx, c, i*tries+try); err != nil {
+			if err := p.news(ctx, nodes, i*tries+try); err != nil {
 				return err
 			}
-			n, b, err := draw(ctx, c.Nodes[0].Local().Addr, func(string) ([]byte, error) { return packet, nil }, answerTime)
+			n, b, err := draw(ctx, nodes[0].Local().Addr, func(string) ([]byte, error) { return packet, nil }, answerTime)
 			if err != nil {
 				return err
 			}
@@ -101,22 +102,22 @@ func (p *plan) amplify(ctx context.Context, r *report.Report, quick bool) error 
 		}
 		p.addFactor(r, all[i].name, len(packet), packets, bytes)
 	}
-	if err := p.reflect(ctx, r, c, quick); err != nil {
+	if err := p.reflect(ctx, r, nodes, quick); err != nil {
 		return err
 	}
 	return accused(c, false)
 }
 
 // news gives the victim news to send.
-func (p *plan) news(ctx context.Context, c *cluster.Cluster, n int) error {
+func (p *plan) news(ctx context.Context, nodes []*swim.Node, n int) error {
 	meta := strings.Repeat(string(rune('a'+n%26)), newsBytes-n/26%26) // different each time
 	var setting sync.WaitGroup
 	errs := make([]error, newsNodes)
 	for i := range newsNodes {
-		setting.Go(func() { errs[i] = c.Nodes[1+i].SetMeta(meta) })
+		setting.Go(func() { errs[i] = nodes[1+i].SetMeta(meta) })
 	}
 	setting.Wait()
-	for end := time.Now().Add(time.Second); c.Nodes[0].Stats().Updates.Len < newsNodes-1 && time.Now().Before(end); {
+	for end := time.Now().Add(time.Second); nodes[0].Stats().Updates.Len < newsNodes-1 && time.Now().Before(end); {
 		rest(ctx, time.Millisecond)
 	}
 	return errors.Join(errs...)
@@ -124,13 +125,13 @@ func (p *plan) news(ctx context.Context, c *cluster.Cluster, n int) error {
 
 // reflect invents a member at the forged address. Then all nodes send to that
 // address until they declare the member failed.
-func (p *plan) reflect(ctx context.Context, r *report.Report, c *cluster.Cluster, quick bool) error {
+func (p *plan) reflect(ctx context.Context, r *report.Report, nodes []*swim.Node, quick bool) error {
 	length := 20 * time.Second
 	if quick {
 		length = 5 * time.Second
 	}
 	size := 0
-	packets, bytes, err := draw(ctx, c.Nodes[0].Local().Addr, func(self string) ([]byte, error) {
+	packets, bytes, err := draw(ctx, nodes[0].Local().Addr, func(self string) ([]byte, error) {
 		m := wire.Message{Kind: protocol.Gossip, Sender: wire.Sender{Name: "x"}, Updates: []wire.Update{{
 			Member: wire.Member{Name: "invented", Addr: self, Epoch: 1, State: wire.Alive},
 		}}}

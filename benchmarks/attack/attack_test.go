@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim"
-	"github.com/swim-go/swim/benchmarks/internal/cluster"
+	"github.com/swim-go/swim/benchmarks/internal/peer"
 	"github.com/swim-go/swim/codec"
 	"github.com/swim-go/swim/internal/envelope"
 	"github.com/swim-go/swim/internal/protocol"
@@ -204,15 +204,12 @@ func TestPlanIsChecked(t *testing.T) {
 func TestAccused(t *testing.T) {
 	testenv.Virtual(t, func(t *testing.T) {
 		network := transport.NewMemoryNetwork(1)
-		c, err := cluster.Start(t.Context(), minNodes, func(name string) (swim.Transport, error) { return network.Listen(name) })
+		c, err := new(plan{nodes: minNodes}).form(t.Context(), &peer.Swim{Listen: func(name string) (swim.Transport, error) { return network.Listen(name) }})
 		if err != nil {
 			t.Fatal(err)
 		}
 		defer c.Close()
-		if _, _, err := c.JoinAll(t.Context()); err != nil {
-			t.Fatal(err)
-		}
-		if _, _, err := c.Kill(t.Context(), doomed); err != nil {
+		if _, _, err := peer.Known(c.Kill(t.Context(), doomed)); err != nil {
 			t.Fatal(err)
 		}
 		expect := func(when string, plain, inventing error) {
@@ -225,7 +222,7 @@ func TestAccused(t *testing.T) {
 			}
 		}
 		expect("only one was killed", nil, nil)
-		network.Isolate(c.Nodes[1].Local().Addr)
+		network.Isolate(c.Nodes[1].Addr())
 		for i := 0; i < 1000 && c.Suspicions() == 0; i++ {
 			time.Sleep(10 * time.Millisecond)
 		}

@@ -9,9 +9,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim"
-	"github.com/swim-go/swim/benchmarks/internal/authority"
-	"github.com/swim-go/swim/benchmarks/internal/cluster"
-	"github.com/swim-go/swim/security"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/transport"
 )
 
@@ -31,32 +29,17 @@ const (
 	reopen = time.Second
 )
 
-// network returns the transports and further settings of a cluster.
-type network func() (cluster.Listen, func(*swim.Config), error)
-
-// overTCP is a cluster with transport.TCP.
-func overTCP() (cluster.Listen, func(*swim.Config), error) {
-	return func(string) (swim.Transport, error) {
-		return transport.ListenTCP(transport.TCPConfig{Bind: "127.0.0.1:0"})
-	}, nil, nil
+// overTCP gives a node a transport.TCP.
+func overTCP(string) (swim.Transport, error) {
+	return transport.ListenTCP(transport.TCPConfig{Bind: "127.0.0.1:0"})
 }
 
-// overTLS is a cluster with transport.TLS.
-func overTLS() (cluster.Listen, func(*swim.Config), error) {
-	a, err := authority.New()
-	return func(name string) (swim.Transport, error) {
-		c, err := a.Config(name)
-		if err != nil {
-			return nil, err
-		}
-		return transport.ListenTLS(transport.TLSConfig{TCPConfig: transport.TCPConfig{Bind: "127.0.0.1:0"}, TLS: c})
-	}, nil, err
-}
+var authority = testenv.Authority()
 
-// sealedNodes is a cluster with the default transport and a Sealer.
-func sealedNodes() (cluster.Listen, func(*swim.Config), error) {
-	key := security.GenerateKey()
-	return nil, func(c *swim.Config) { c.Sealer = security.NewSealer(security.NewKeyring(key)) }, nil
+// overTLS gives a node a transport.TLS.
+func overTLS(name string) (swim.Transport, error) {
+	c := testenv.TLS(testenv.Member(time.Hour, name), &authority)
+	return transport.ListenTLS(transport.TLSConfig{TCPConfig: transport.TCPConfig{Bind: "127.0.0.1:0"}, TLS: c})
 }
 
 // silentConnections keeps plan.streams connections open that send nothing, from

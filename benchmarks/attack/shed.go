@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"github.com/swim-go/swim"
-	"github.com/swim-go/swim/benchmarks/internal/cluster"
+	"github.com/swim-go/swim/benchmarks/internal/gauge"
 )
 
 // count is one counter of refused or dropped input.
@@ -23,7 +23,7 @@ type counts []count
 // input.
 func shed(nodes []*swim.Node) counts {
 	var sum counts
-	for _, s := range cluster.Stats(nodes) {
+	for _, s := range gauge.Stats(nodes) {
 		var one counts
 		one.take("shed, ", reflect.ValueOf(s.Drops), func(string) bool { return true })
 		one.take("shed by the protocol, ", reflect.ValueOf(s.Protocol), refuses)

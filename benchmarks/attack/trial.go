@@ -11,8 +11,10 @@ import (
 	"time"
 
 	"github.com/swim-go/swim"
-	"github.com/swim-go/swim/benchmarks/internal/cluster"
+	"github.com/swim-go/swim/benchmarks/internal/gauge"
+	"github.com/swim-go/swim/benchmarks/internal/peer"
 	"github.com/swim-go/swim/benchmarks/internal/report"
+	"github.com/swim-go/swim/security"
 )
 
 // attack is one kind of attack.
@@ -20,8 +22,8 @@ type attack struct {
 	name, title string
 	// wage attacks until ctx ends.
 	wage func(ctx context.Context, p *plan, v *victim) error
-	// network is that of the cluster, by default UDP without a Sealer.
-	network network
+	// nodes are the settings of the cluster, by default UDP without a Sealer.
+	nodes peer.Swim
 	// bounded reports that the memory of the process may not grow by more
 	// than maxGrowth. Invented members take some at each of the nodes.
 	bounded bool
@@ -40,9 +42,9 @@ var attacks = []attack{
 	{name: "joinstreams", title: "joins over streams, without end", wage: joinStreams},
 	{name: "silent", title: "streams that send nothing, from four hosts", wage: silentConnections, bounded: true},
 	{name: "trickle", title: "streams that send one byte a second", wage: slowStreams(time.Second), bounded: true},
-	{name: "silenttcp", title: "the same as silent over transport.TCP", wage: silentConnections, network: overTCP, bounded: true},
-	{name: "silenttls", title: "the same as silent over transport.TLS", wage: silentConnections, network: overTLS, bounded: true},
-	{name: "unopened", title: "streams with 16 MiB each from hosts without the key, to nodes with a Sealer", wage: unopenedFrames, network: sealedNodes, bounded: true},
+	{name: "silenttcp", title: "the same as silent over transport.TCP", wage: silentConnections, nodes: peer.Swim{Listen: overTCP}, bounded: true},
+	{name: "silenttls", title: "the same as silent over transport.TLS", wage: silentConnections, nodes: peer.Swim{Listen: overTLS}, bounded: true},
+	{name: "unopened", title: "streams with 16 MiB each from hosts without the key, to nodes with a Sealer", wage: unopenedFrames, nodes: peer.Swim{Seal: security.NewSealer}, bounded: true},
 }
 
 // victim is the node under attack, with counters of the attack.
@@ -83,31 +85,20 @@ var (
 // trial attacks a new cluster. The error describes the damage.
 func (p *plan) trial(ctx context.Context, r *report.Report, a *attack) error {
 	r.Title("%s: %s, at one of %d nodes", a.name, a.title, p.nodes)
-	var listen cluster.Listen
-	configure := func(*swim.Config) {}
-	if a.network != nil {
-		l, f, err := a.network()
-		if err != nil {
-			return err
-		}
-		listen = l
-		if f != nil {
-			configure = f
-		}
-	}
-	c, err := p.form(ctx, listen, configure)
+	c, err := p.form(ctx, &a.nodes)
 	if err != nil {
 		return err
 	}
 	defer c.Close()
-	survivors := append(c.Nodes[:doomed:doomed], c.Nodes[doomed+1:]...)
-	v := &victim{addr: c.Nodes[0].Local().Addr, name: c.Nodes[0].Local().Name, rng: rand.New(rand.NewPCG(p.seed, 0))}
+	nodes := peer.SwimNodes(c.Nodes)
+	survivors := append(nodes[:doomed:doomed], nodes[doomed+1:]...)
+	v := &victim{addr: nodes[0].Local().Addr, name: nodes[0].Local().Name, rng: rand.New(rand.NewPCG(p.seed, 0))}
 
 	rest(ctx, calm)
-	heap, goroutines := cluster.HeapBytes(), runtime.NumGoroutine()
-	before, shedBefore, read := c.Usage(), shed(survivors), c.Nodes[0].Stats().PacketsIn
+	heap, goroutines := gauge.HeapBytes(), runtime.NumGoroutine()
+	before, shedBefore, read := c.Usage(), shed(survivors), nodes[0].Stats().PacketsIn
 
-	canary, grown := cluster.StartCanary(), watchMemory()
+	canary, grown := gauge.StartCanary(), watchMemory()
 	attacking, stop := context.WithTimeout(ctx, p.length+patience)
 	defer stop()
 	var waging sync.WaitGroup
@@ -119,12 +110,12 @@ func (p *plan) trial(ctx context.Context, r *report.Report, a *attack) error {
 	var refused error
 	var added []*swim.Node
 	var joining sync.WaitGroup
-	joining.Go(func() { added, joined, refused = joinThrough(attacking, v.addr, listen, configure) })
-	_, known, undetected := c.Kill(attacking, doomed)
+	joining.Go(func() { added, joined, refused = joinThrough(attacking, v.addr, &a.nodes) })
+	_, known, undetected := peer.Known(c.Kill(attacking, doomed))
 	joining.Wait() // the end of the attack would cancel a slow join
 	rest(attacking, p.length-time.Since(begin))
 
-	during, open := c.Usage(), c.Nodes[0].Stats().StreamsIn
+	during, open := c.Usage(), nodes[0].Stats().StreamsIn
 	busy, lasted, did := runtime.NumGoroutine()-int(v.own.Load()), time.Since(begin), v.did.Load()
 	rarely, most := canary.Stop()
 	growth := grown.growth()
@@ -135,11 +126,12 @@ func (p *plan) trial(ctx context.Context, r *report.Report, a *attack) error {
 	waging.Wait()
 	rest(ctx, calm)
 
+	spent := during.Since(&before)
 	add := func(metric string, value float64, unit string) { p.add(r, a.name, metric, value, unit) }
 	add("attack", lasted.Seconds(), "s")
 	add("packets sent or streams opened", float64(did), "")
 	add("and a second", float64(did)/lasted.Seconds(), "/s")
-	add("packets that the victim read", float64(c.Nodes[0].Stats().PacketsIn-read), "")
+	add("packets that the victim read", float64(nodes[0].Stats().PacketsIn-read), "")
 	add("suspicions of nodes that run", float64(c.Suspicions()), "")
 	add("failures of nodes that run", float64(c.Failures()), "")
 	if undetected == nil {
@@ -150,13 +142,13 @@ func (p *plan) trial(ctx context.Context, r *report.Report, a *attack) error {
 	} else {
 		add("joins through the victim that failed", 1, "")
 	}
-	add("CPU of all processors, the attack's included", during.Share(&before), "%")
+	add("CPU of all processors, the attack's included", spent.Share(), "%")
 	add("timers late, 99 %", float64(rarely)/1e6, "ms")
 	add("timers late, longest", float64(most)/1e6, "ms")
-	add("stalls noticed", float64(during.Stalls-before.Stalls), "")
+	add("stalls noticed", float64(spent.Stalls), "")
 	add("memory, largest growth, the attack's included", float64(growth)/(1<<20), "MiB")
 	add("heap before", float64(heap)/1024, "KiB")
-	add("heap after", float64(cluster.HeapBytes())/1024, "KiB")
+	add("heap after", float64(gauge.HeapBytes())/1024, "KiB")
 	add("goroutines before", float64(goroutines), "")
 	add("goroutines during, the attack's left out", float64(busy), "")
 	add("goroutines after", float64(runtime.NumGoroutine()), "")
@@ -175,21 +167,19 @@ func (p *plan) trial(ctx context.Context, r *report.Report, a *attack) error {
 }
 
 // form starts a cluster and waits until all nodes see all.
-func (p *plan) form(ctx context.Context, listen cluster.Listen, configure ...func(*swim.Config)) (*cluster.Cluster, error) {
-	c, err := cluster.Start(ctx, p.nodes, listen, configure...)
+func (p *plan) form(ctx context.Context, s *peer.Swim) (*peer.Cluster, error) {
+	c, err := peer.Start(ctx, s, peer.Loopback(), p.nodes)
 	if err != nil {
 		return nil, err
 	}
-	joining, cancel := context.WithTimeout(ctx, patience)
-	defer cancel()
-	if _, _, err := c.JoinAll(joining); err != nil {
+	if _, err := c.JoinAll(ctx, patience); err != nil {
 		c.Close()
 		return nil, err
 	}
 	return c, nil
 }
 
-func accused(c *cluster.Cluster, invented bool) error {
+func accused(c *peer.Cluster, invented bool) error {
 	if s, f := c.Suspicions(), c.Failures(); f > 0 || s > 0 && !invented {
 		return fmt.Errorf("%w: %d suspicions, %d failures", errAccused, s, f)
 	}
@@ -199,14 +189,13 @@ func accused(c *cluster.Cluster, invented bool) error {
 // joinThrough lets nodes join through the victim, which has to work during an attack,
 // and returns them and the longest time. The caller closes them after the
 // attack, since their failures would be counted.
-func joinThrough(ctx context.Context, through string, listen cluster.Listen, configure func(*swim.Config)) (nodes []*swim.Node, slowest time.Duration, err error) {
-	elsewhere := func(c *swim.Config) {
-		if c.Transport == nil && runtime.GOOS == "linux" { // where loopback has many hosts
-			c.Bind = "127.0.2.1:0"
-		}
+func joinThrough(ctx context.Context, through string, s *peer.Swim) (nodes []*swim.Node, slowest time.Duration, err error) {
+	var elsewhere string
+	if runtime.GOOS == "linux" { // where loopback has many hosts
+		elsewhere = "127.0.2.1:0"
 	}
 	for i := range newcomers {
-		node, err := cluster.StartNode(ctx, fmt.Sprint("newcomer", i), listen, configure, elsewhere)
+		node, err := s.StartNode(swim.Config{Name: fmt.Sprint("newcomer", i), Bind: elsewhere})
 		if err != nil {
 			return nodes, 0, err
 		}
@@ -223,12 +212,8 @@ func joinThrough(ctx context.Context, through string, listen cluster.Listen, con
 	return nodes, slowest, nil
 }
 
-func rest(ctx context.Context, d time.Duration) {
-	select {
-	case <-time.After(d):
-	case <-ctx.Done():
-	}
-}
+// rest returns after d, or when ctx ends.
+func rest(ctx context.Context, d time.Duration) { _ = peer.Wait(ctx, d) }
 
 func (p *plan) add(r *report.Report, name, metric string, value float64, unit string) {
 	r.Add(report.Row{Experiment: "attack", Setting: fmt.Sprintf("%s, n=%d", name, p.nodes), Metric: metric, Value: value, Unit: unit})

@@ -4,11 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"log/slog"
 	"sync"
 	"time"
 
 	"github.com/swim-go/swim"
+	"github.com/swim-go/swim/benchmarks/internal/peer"
 	"github.com/swim-go/swim/benchmarks/internal/report"
 )
 
@@ -34,15 +34,11 @@ func contracts(ctx context.Context, b *bench) error {
 	b.Note("%d members broadcast %d times a second each for %v. In each second one more joins and broadcasts too, and another one joins, broadcasts", regulars, perMember, length)
 	b.Note("%d bytes and leaves at once. Delivered and told are pairs of a broadcast and a member; neither is a pair of which the member knows nothing.", finalBytes)
 	b.Note("Lost are packets, not what streams carry. Behind a translator, packets come from another port than the one that their sender announces.")
-	secure, err := withTLS()
-	if err != nil {
-		return err
-	}
 	var errs []error
 	for _, network := range []struct {
 		name   string
 		listen listen
-	}{{"UDP", listenUDP}, {"TCP", listenTCP}, {"TLS", secure}, {"UDP, translated", listenTranslated}} {
+	}{{"UDP", listenUDP}, {"TCP", listenTCP}, {"TLS", listenTLS}, {"UDP, translated", listenTranslated}} {
 		for _, loss := range []float64{0, 0.3} {
 			setting := fmt.Sprintf("%s, %.0f %% lost", network.name, 100*loss)
 			errs = append(errs, checkContract(ctx, b, setting, length, func(name string) (swim.Transport, error) { return network.listen(name, loss) }))
@@ -52,8 +48,8 @@ func contracts(ctx context.Context, b *bench) error {
 	return errors.Join(errs...)
 }
 
-func checkContract(ctx context.Context, b *bench, setting string, length time.Duration, listen func(string) (swim.Transport, error)) error {
-	f := &forum{listen: listen, members: make(map[string]*member)}
+func checkContract(ctx context.Context, b *bench, setting string, length time.Duration, listen peer.Listen) error {
+	f := &forum{library: peer.Swim{Listen: listen}, members: make(map[string]*member)}
 	defer f.close()
 	if err := f.run(ctx, length); err != nil {
 		return fmt.Errorf("%s: %w", setting, err)
@@ -77,7 +73,7 @@ func checkContract(ctx context.Context, b *bench, setting string, length time.Du
 
 // forum is a cluster whose members come and go, and what each has delivered.
 type forum struct {
-	listen func(name string) (swim.Transport, error)
+	library peer.Swim
 
 	mu      sync.Mutex
 	members map[string]*member
@@ -139,12 +135,8 @@ func (m *member) NotifyMissed(from swim.Member, count int) {
 }
 
 // join starts a member and lets it join.
-func (f *forum) join(ctx context.Context, name string) (*member, error) {
-	t, err := f.listen(name)
-	if err != nil {
-		return nil, err
-	}
-	m := &member{f: f, accounts: make(map[string]*account)}
+func (f *forum) join(ctx context.Context, name string) (m *member, err error) {
+	m = &member{f: f, accounts: make(map[string]*account)}
 	f.mu.Lock()
 	var seed string
 	if len(f.names) > 0 {
@@ -152,8 +144,8 @@ func (f *forum) join(ctx context.Context, name string) (*member, error) {
 	}
 	f.members[name] = m
 	f.mu.Unlock()
-	if m.node, err = swim.Start(swim.Config{Name: name, Transport: t, Delegate: m, Logger: slog.New(slog.DiscardHandler)}); err != nil {
-		return nil, errors.Join(err, t.Close())
+	if m.node, err = f.library.StartNode(swim.Config{Name: name, Delegate: m}); err != nil {
+		return nil, err
 	}
 	if seed != "" {
 		if err := m.node.Join(ctx, seed); err != nil {

@@ -4,13 +4,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"log/slog"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/swim-go/swim"
-	"github.com/swim-go/swim/benchmarks/internal/cluster"
+	"github.com/swim-go/swim/benchmarks/internal/gauge"
+	"github.com/swim-go/swim/benchmarks/internal/peer"
 	"github.com/swim-go/swim/transport"
 )
 
@@ -94,22 +94,14 @@ func gather(ctx context.Context, through string, seed uint64) (_ *gathering, err
 			g.close()
 		}
 	}()
-	network := transport.NewMemoryNetwork(seed)
+	var library peer.Swim
+	if through == "memory" {
+		network := transport.NewMemoryNetwork(seed)
+		library.Listen = func(name string) (swim.Transport, error) { return network.Listen(name) }
+	}
 	for i := range nodes {
-		cfg := swim.Config{
-			Name: fmt.Sprintf("n%02d", i), Bind: "127.0.0.1:0", Delegate: &ear{g: g, at: i}, Logger: slog.New(slog.DiscardHandler),
-		}
-		if through == "memory" {
-			if cfg.Transport, err = network.Listen(cfg.Name); err != nil {
-				return nil, err
-			}
-			cfg.Bind = ""
-		}
-		node, err := swim.Start(cfg)
+		node, err := library.StartNode(swim.Config{Name: fmt.Sprintf("n%02d", i), Delegate: &ear{g: g, at: i}})
 		if err != nil {
-			if cfg.Transport != nil {
-				err = errors.Join(err, cfg.Transport.Close())
-			}
 			return nil, err
 		}
 		g.nodes = append(g.nodes, node)
@@ -121,9 +113,7 @@ func gather(ctx context.Context, through string, seed uint64) (_ *gathering, err
 			}
 		}
 		for len(n.Members(swim.Alive)) < nodes {
-			select {
-			case <-time.After(100 * time.Millisecond):
-			case <-ctx.Done():
+			if peer.Wait(ctx, 100*time.Millisecond) != nil {
 				return fmt.Errorf("%s knows %d of %d: %w", n.Local().Name, len(n.Members(swim.Alive)), nodes, ctx.Err())
 			}
 		}
@@ -150,16 +140,14 @@ func (g *gathering) speak(ctx context.Context, b *bench, setting string, rate in
 	a := newAudience(nodes)
 	g.audience.Store(a)
 	g.accused.Store(0)
-	before, canary := g.usage(), cluster.StartCanary()
+	before, canary := g.usage(), gauge.StartCanary()
 	stop, most := g.watchQueues()
 	gap := time.Duration(nodes) * time.Second / time.Duration(rate)
 	errs := g.each(func(i int, n *swim.Node) error {
 		begin := time.Now().Add(gap * time.Duration(i) / nodes)
 		for due := begin; due.Before(begin.Add(length)); due = due.Add(gap) {
-			select {
-			case <-time.After(time.Until(due)):
-			case <-ctx.Done():
-				return ctx.Err()
+			if err := peer.Wait(ctx, time.Until(due)); err != nil {
+				return err
 			}
 			if err := n.Broadcast(ctx, "chat", a.next(i, time.Since(g.began))); err != nil {
 				return err
@@ -174,13 +162,13 @@ func (g *gathering) speak(ctx context.Context, b *bench, setting string, rate in
 	}
 	stop()
 	final := g.usage()
-	elapsed := after.At.Sub(before.At).Seconds() * nodes
-	share := after.Share(&before.Usage)
+	spent := after.Since(&before.Usage)
+	elapsed, share := spent.Elapsed.Seconds()*nodes, spent.Share()
 
 	err = errors.Join(append(errs, b.addTally("real", setting, a.tally()))...)
 	add := b.adder("real", setting)
-	add("packets of a node", float64(after.Packets-before.Packets)/elapsed, "/s", "", "")
-	add("bytes of a node", float64(after.Bytes-before.Bytes)/elapsed/1000, "KB/s", "", "")
+	add("packets of a node", float64(spent.Packets)/elapsed, "/s", "", "")
+	add("bytes of a node", float64(spent.Bytes)/elapsed/1000, "KB/s", "", "")
 	add("queued at a node, most", float64(most.queued.Load()), "", "", "")
 	add("kept for others at a node, most bytes", float64(most.keptBytes.Load())/1000, "KB", "", "")
 	add("shed because a queue was full", float64(final.shed-before.shed), "", "0", "aim")
@@ -194,15 +182,15 @@ func (g *gathering) speak(ctx context.Context, b *bench, setting string, rate in
 // usage is the use of resources by all nodes so far, with the broadcasts that
 // they have dropped or missed.
 type usage struct {
-	cluster.Usage
+	peer.Usage
 	shed, missed uint64
 }
 
 func (g *gathering) usage() (u usage) {
-	u.At, u.CPU = time.Now(), cluster.CPU()
-	for _, s := range cluster.Stats(g.nodes) {
-		u.Packets += s.PacketsOut
-		u.Bytes += s.PacketBytesOut + s.StreamBytesOut
+	u.At, u.CPU = time.Now(), gauge.CPU()
+	for _, s := range gauge.Stats(g.nodes) {
+		u.Counts.Packets += s.PacketsOut
+		u.Counts.Bytes += s.PacketBytesOut + s.StreamBytesOut
 		u.shed += s.Broadcasts.Dropped + s.Drops.BroadcastsFull
 		u.missed += s.Broadcasts.Missed
 	}
@@ -224,7 +212,7 @@ func (g *gathering) watchQueues() (stop func(), most *queues) {
 			case <-done:
 				return
 			}
-			for _, s := range cluster.Stats(g.nodes) {
+			for _, s := range gauge.Stats(g.nodes) {
 				most.queued.Store(max(most.queued.Load(), int64(s.Broadcasts.Queued)))
 				most.keptBytes.Store(max(most.keptBytes.Load(), int64(s.Broadcasts.KeptBytes)))
 			}

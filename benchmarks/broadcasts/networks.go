@@ -4,9 +4,10 @@ import (
 	"context"
 	random "math/rand/v2"
 	"net"
+	"time"
 
 	"github.com/swim-go/swim"
-	"github.com/swim-go/swim/benchmarks/internal/authority"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/transport"
 )
 
@@ -67,21 +68,12 @@ func (t lossyTLS) WritePacket(p []byte, to string) error {
 	return t.TLS.WritePacket(p, to)
 }
 
-// withTLS returns a listen function whose nodes have certificates of one
-// authority.
-func withTLS() (listen, error) {
-	a, err := authority.New()
-	if err != nil {
-		return nil, err
-	}
-	return func(name string, loss float64) (swim.Transport, error) {
-		c, err := a.Config(name)
-		if err != nil {
-			return nil, err
-		}
-		t, err := transport.ListenTLS(transport.TLSConfig{TCPConfig: transport.TCPConfig{Bind: loopback}, TLS: c})
-		return lossyTLS{t, lost(loss)}, err
-	}, nil
+var authority = testenv.Authority()
+
+func listenTLS(name string, loss float64) (swim.Transport, error) {
+	c := testenv.TLS(testenv.Member(time.Hour, name), &authority)
+	t, err := transport.ListenTLS(transport.TLSConfig{TCPConfig: transport.TCPConfig{Bind: loopback}, TLS: c})
+	return lossyTLS{t, lost(loss)}, err
 }
 
 // translated is a node behind an address translator: its packets come from

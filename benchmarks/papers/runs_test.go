@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/swim-go/swim/benchmarks/internal/cluster"
+	"github.com/swim-go/swim/benchmarks/internal/gauge"
 	"github.com/swim-go/swim/benchmarks/internal/progress"
 	"github.com/swim-go/swim/benchmarks/internal/reference"
 	"github.com/swim-go/swim/internal/core"
@@ -102,7 +102,7 @@ func TestMachineFigures(t *testing.T) {
 	if used := cpuTime() - before; used <= 0 || used > time.Minute || sum == 0 {
 		t.Errorf("a hundred million additions take %v", used)
 	}
-	if peak := cluster.PeakBytes(); peak < 1<<20 || peak > 1<<40 {
+	if peak := gauge.PeakBytes(); peak < 1<<20 || peak > 1<<40 {
 		t.Errorf("the peak is %v bytes", peak)
 	}
 }

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/swim-go/swim/benchmarks/internal/cluster"
+	"github.com/swim-go/swim/benchmarks/internal/gauge"
 	"github.com/swim-go/swim/benchmarks/internal/progress"
 	"github.com/swim-go/swim/benchmarks/internal/report"
 	"github.com/swim-go/swim/internal/core"
@@ -80,7 +80,7 @@ func scale(b *bench, n int) {
 	add("simulated, times real time, nothing changes", speed, "", "> 1", "aim")
 	add("simulated, times real time, all of it", float64(s.Now())/float64(cpuTime()-formed), "", "> 1", "aim")
 	add("to start all and let them know each other", (formed - began).Seconds(), "s", "", "")
-	add("memory, peak", cluster.PeakBytes()/(1<<30), "GiB", "<= 8", "aim")
+	add("memory, peak", gauge.PeakBytes()/(1<<30), "GiB", "<= 8", "aim")
 }
 
 // comparing returns the bytes of messages that compare tables or send rows that differ.

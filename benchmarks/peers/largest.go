@@ -10,7 +10,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/swim-go/swim/benchmarks/internal/cluster"
+	"github.com/swim-go/swim/benchmarks/internal/gauge"
 	"github.com/swim-go/swim/benchmarks/internal/peer"
 	"github.com/swim-go/swim/benchmarks/internal/progress"
 )
@@ -122,7 +122,7 @@ func (b *bench) rung(ctx context.Context, l peer.Library, network *peer.Network,
 	if err != nil {
 		return err
 	}
-	canary := cluster.StartCanary()
+	canary := gauge.StartCanary()
 	before := c.Usage()
 	err = peer.Wait(ctx, b.window())
 	after := c.Usage()

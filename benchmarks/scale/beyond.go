@@ -5,7 +5,7 @@ import (
 	"math"
 	"time"
 
-	"github.com/swim-go/swim/benchmarks/internal/cluster"
+	"github.com/swim-go/swim/benchmarks/internal/gauge"
 	"github.com/swim-go/swim/benchmarks/internal/report"
 	"github.com/swim-go/swim/codec"
 	"github.com/swim-go/swim/internal/core"
@@ -41,7 +41,7 @@ func calculate(r *report.Report, c *costs) {
 	add(costs, "list of a join", l.bytes/1e6, "MB")
 	add(costs, "CPU to encode, decode and apply it", l.joined.Seconds(), "s")
 	add(costs, "CPU per node to compare lists", 2*l.compared.Seconds()*1e6/syncInterval(beyond).Seconds(), "µs/s")
-	if heap, err := cluster.HeapOfMembers(10_000, 0); err == nil {
+	if heap, err := gauge.HeapOfMembers(10_000, 0); err == nil {
 		add(costs, "heap of a real node for its members", heap/10_000*beyond/1e6, "MB")
 	}
 	add(costs, "1 % restart, lists from one seed at 1 Gbit/s", beyond/100*l.bytes*8/1e9, "s")
@@ -81,7 +81,7 @@ func measureList(n int) (l listCosts) {
 		}})
 	}
 	from := core.Path{Addr: teller.Addr, Stream: true}
-	began := cluster.CPU()
+	began := gauge.CPU()
 	var encoding codec.Msgpack
 	data, err := encoding.Append(nil, &list)
 	if err != nil {
@@ -92,18 +92,18 @@ func measureList(n int) (l listCosts) {
 		panic(err)
 	}
 	s.Inject(node, from, &received)
-	l.bytes, l.joined = float64(len(data)), cluster.CPU()-began
+	l.bytes, l.joined = float64(len(data)), gauge.CPU()-began
 	if node.M.Len() != n+1 {
 		panic(fmt.Sprintf("the node knows %d of %d members", node.M.Len(), n+1))
 	}
 
 	const times = 16 // fewer than a node answers in a period
-	began = cluster.CPU()
+	began = gauge.CPU()
 	for i := range times {
 		compare := wire.Message{Kind: protocol.Compare, Seq: uint32(i + 1), Sender: sender, Payload: make([]byte, 1024)}
 		*protocol.RowCount(&compare) = uint32(n)
 		s.Inject(node, from, &compare)
 	}
-	l.compared = (cluster.CPU() - began) / times
+	l.compared = (gauge.CPU() - began) / times
 	return l
 }

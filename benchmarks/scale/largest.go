@@ -7,7 +7,8 @@ import (
 	"runtime"
 	"time"
 
-	"github.com/swim-go/swim/benchmarks/internal/cluster"
+	"github.com/swim-go/swim/benchmarks/internal/gauge"
+	"github.com/swim-go/swim/benchmarks/internal/peer"
 	"github.com/swim-go/swim/benchmarks/internal/progress"
 	"github.com/swim-go/swim/benchmarks/internal/report"
 )
@@ -15,9 +16,9 @@ import (
 // ladder searches for the largest cluster without a false suspicion. It doubles
 // the size until there is one, or until the processors are busy.
 type ladder struct {
-	transport   string                // the name
-	network     func() cluster.Listen // returns a new network
-	least, most int                   // numbers of nodes
+	transport   string             // the name
+	network     func() peer.Listen // returns a new network
+	least, most int                // numbers of nodes
 	idle, limit time.Duration
 }
 
@@ -71,40 +72,38 @@ func (l *ladder) rung(ctx context.Context, r *report.Report, n int) (string, err
 		setting := fmt.Sprintf("largest, %s, n=%d", l.transport, n)
 		r.Add(report.Row{Experiment: "scale", Setting: setting, Metric: metric, Value: value, Unit: unit})
 	}
-	heap := cluster.HeapBytes()
-	c, err := cluster.Start(ctx, n, l.network())
+	heap := gauge.HeapBytes()
+	c, err := peer.Start(ctx, &peer.Swim{Listen: l.network()}, peer.Loopback(), n)
 	if err != nil {
 		return "", err
 	}
 	defer c.Close()
 
 	forming := begin(c)
-	joining, cancel := context.WithTimeout(ctx, patience)
-	defer cancel()
-	joined, settled, err := c.JoinAll(joining)
+	formed, err := c.JoinAll(ctx, patience)
 	strain := forming.end(c, add, "while joining")
-	if joined > 0 {
-		add("joins at full speed", joined.Seconds(), "s")
+	if formed.Joined > 0 {
+		add("joins at full speed", formed.Joined.Seconds(), "s")
 	}
 	if err != nil {
 		return "", fmt.Errorf("while joining, with %d suspicions and %d failures of nodes that run, and timers %v late: %w",
 			c.Suspicions(), c.Failures(), strain.late, err)
 	}
-	add("all see all after", settled.Seconds(), "s")
+	add("all see all after", formed.Settled.Seconds(), "s")
 
 	resting := begin(c)
-	idle(ctx, l.idle)
+	_ = peer.Wait(ctx, l.idle) // climb looks at ctx
 	strain = resting.end(c, add, "while idle")
 
 	waiting, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
-	_, last, err := c.Kill(waiting, n/4)
+	_, last, err := peer.Known(c.Kill(waiting, n/4))
 	if err == nil {
 		add("kill, known to all", last.Seconds(), "s")
 	}
 	add("suspicions", float64(c.Suspicions()), "")
 	add("failures of nodes that run", float64(c.Failures()), "")
-	add("heap per node", float64(cluster.HeapBytes()-heap)/1024/float64(n), "KiB")
+	add("heap per node", float64(gauge.HeapBytes()-heap)/1024/float64(n), "KiB")
 	return stain(c.Suspicions(), c.Failures(), strain), err
 }
 
@@ -123,13 +122,13 @@ func stain(suspicions, failures int64, idle strain) string {
 
 // phase is a part of a run, with the use of resources at its beginning.
 type phase struct {
-	before     cluster.Usage
+	before     peer.Usage
 	suspicions int64
-	canary     *cluster.Canary
+	canary     *gauge.Canary
 }
 
-func begin(c *cluster.Cluster) phase {
-	return phase{c.Usage(), c.Suspicions(), cluster.StartCanary()}
+func begin(c *peer.Cluster) phase {
+	return phase{c.Usage(), c.Suspicions(), gauge.StartCanary()}
 }
 
 // strain is the share of all processors that the process used, in percent, and
@@ -139,16 +138,17 @@ type strain struct {
 	late  time.Duration
 }
 
-func (p *phase) end(c *cluster.Cluster, add func(metric string, value float64, unit string), when string) strain {
+func (p *phase) end(c *peer.Cluster, add func(metric string, value float64, unit string), when string) strain {
 	rarely, most := p.canary.Stop()
 	after := c.Usage()
-	s := strain{after.Share(&p.before), rarely.Round(100 * time.Microsecond)}
+	spent := after.Since(&p.before)
+	s := strain{spent.Share(), rarely.Round(100 * time.Microsecond)}
 	add("CPU of all processors "+when, s.share, "%")
 	// One percent of a processor is 10 ms/s.
 	add("CPU per node "+when, 10*s.share*float64(runtime.NumCPU())/float64(len(c.Nodes)), "ms/s")
 	add("timers late "+when+", 99 %", float64(rarely)/1e6, "ms")
 	add("timers late "+when+", longest", float64(most)/1e6, "ms")
-	add("stalls noticed "+when, float64(after.Stalls-p.before.Stalls), "")
+	add("stalls noticed "+when, float64(spent.Stalls), "")
 	add("suspicions "+when, float64(c.Suspicions()-p.suspicions), "")
 	return s
 }

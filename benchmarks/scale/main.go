@@ -22,7 +22,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim"
-	"github.com/swim-go/swim/benchmarks/internal/cluster"
+	"github.com/swim-go/swim/benchmarks/internal/peer"
 	"github.com/swim-go/swim/benchmarks/internal/progress"
 	"github.com/swim-go/swim/benchmarks/internal/report"
 	"github.com/swim-go/swim/transport"
@@ -74,7 +74,7 @@ func (f *flags) run(ctx context.Context, o *report.Options) error {
 		limit := or(f.limit, pick(o.Quick, 30*time.Second, 5*time.Minute))
 		for name := range progress.Parts(r.Progress, names, func(string) time.Duration { return limit }) {
 			l := ladder{
-				transport: name, network: func() cluster.Listen { return network(name, o.Seed) }, least: 32, most: or(f.nodes, pick(o.Quick, 64, 2048)),
+				transport: name, network: func() peer.Listen { return network(name, o.Seed) }, least: 32, most: or(f.nodes, pick(o.Quick, 64, 2048)),
 				idle: or(f.idle, pick(o.Quick, 5*time.Second, 20*time.Second)), limit: limit,
 			}
 			if err := l.climb(ctx, r); err != nil {
@@ -102,7 +102,7 @@ func or[T comparable](given, otherwise T) T {
 }
 
 // network returns the Listen of a new network.
-func network(transportName string, seed uint64) cluster.Listen {
+func network(transportName string, seed uint64) peer.Listen {
 	if transportName == "udp" {
 		return nil
 	}
@@ -113,16 +113,9 @@ func network(transportName string, seed uint64) cluster.Listen {
 // patience is the limit of each wait, after which the run fails.
 const patience = time.Minute
 
-func idle(ctx context.Context, d time.Duration) {
-	select {
-	case <-time.After(d):
-	case <-ctx.Done():
-	}
-}
-
 // measure is the run without -largest and -simulator: one cluster, and all
 // kinds of changes.
-func measure(ctx context.Context, r *report.Report, transportName string, listen cluster.Listen, nodes int, quiet time.Duration) error {
+func measure(ctx context.Context, r *report.Report, transportName string, listen peer.Listen, nodes int, quiet time.Duration) error {
 	r.Title("%d nodes in one process, %s, defaults of LAN", nodes, transportName)
 	setting := pick(transportName == "udp", fmt.Sprintf("n=%d", nodes), fmt.Sprintf("%s, n=%d", transportName, nodes))
 	add := func(metric string, value float64, unit string) {
@@ -130,38 +123,44 @@ func measure(ctx context.Context, r *report.Report, transportName string, listen
 	}
 	r.Progress.Expect(quiet + 15*time.Second)
 	r.Progress.Now("%d nodes join", nodes)
-	c, err := cluster.Start(ctx, nodes, listen)
+	c, err := peer.Start(ctx, &peer.Swim{Listen: listen}, peer.Loopback(), nodes)
 	if err != nil {
 		return err
 	}
 	defer c.Close()
 
-	joining, cancel := context.WithTimeout(ctx, patience)
-	defer cancel()
-	joined, settled, err := c.JoinAll(joining)
+	formed, err := c.JoinAll(ctx, patience)
 	if err != nil {
 		return err
 	}
-	add("joins at full speed", joined.Seconds(), "s")
-	add("all see all after the last join", (settled - joined).Seconds(), "s")
+	add("joins at full speed", formed.Joined.Seconds(), "s")
+	add("all see all after the last join", (formed.Settled - formed.Joined).Seconds(), "s")
 	suspectedBefore := c.Suspicions()
 	before := c.Usage()
 	r.Progress.Now("%d nodes are idle for %v", nodes, quiet)
-	idle(ctx, quiet)
+	_ = peer.Wait(ctx, quiet) // after an interrupt, the first change fails
 	after := c.Usage()
+	spent := after.Since(&before)
 	perNode := quiet.Seconds() * float64(nodes)
 	suspicions := c.Suspicions() - suspectedBefore
 	add("idle", quiet.Seconds(), "s")
 	add("suspicions while idle", float64(suspicions), "")
-	add("idle CPU per node", (after.CPU-before.CPU).Seconds()*1000/perNode, "ms/s")
-	add("idle garbage per node", float64(after.Allocated-before.Allocated)/perNode/1024, "KiB/s")
-	add("idle packets per node", float64(after.Packets-before.Packets)/perNode, "/s")
-	add("idle bytes per node", float64(after.Bytes-before.Bytes)/perNode, "B/s")
+	add("idle CPU per node", spent.CPU.Seconds()*1000/perNode, "ms/s")
+	add("idle garbage per node", float64(spent.Garbage)/perNode/1024, "KiB/s")
+	add("idle packets per node", float64(spent.Packets)/perNode, "/s")
+	add("idle bytes per node", float64(spent.Bytes)/perNode, "B/s")
 
-	for _, change := range changes(c) {
+	for _, change := range []struct {
+		name string
+		do   func(context.Context) (peer.Answer, error)
+	}{
+		{"metadata update", func(ctx context.Context) (peer.Answer, error) { return c.Update(ctx, nodes/2, "changed") }},
+		{"leave", func(ctx context.Context) (peer.Answer, error) { return c.Leave(ctx, nodes/3) }},
+		{"kill", func(ctx context.Context) (peer.Answer, error) { return c.Kill(ctx, nodes/4) }},
+	} {
 		r.Progress.Now("%s", change.name)
 		waiting, cancel := context.WithTimeout(ctx, patience)
-		first, last, err := change.do(waiting)
+		first, last, err := peer.Known(change.do(waiting))
 		cancel()
 		if err != nil {
 			return fmt.Errorf("%s: %w", change.name, err)
@@ -176,28 +175,4 @@ func measure(ctx context.Context, r *report.Report, transportName string, listen
 		return errors.New("a live node was accused")
 	}
 	return nil
-}
-
-// change is a change that all nodes have to report.
-type change struct {
-	name string
-	do   func(context.Context) (first, last time.Duration, err error)
-}
-
-func changes(c *cluster.Cluster) []change {
-	n := len(c.Nodes)
-	return []change{
-		{
-			"metadata update",
-			func(ctx context.Context) (first, last time.Duration, err error) { return c.Update(ctx, n/2, "changed") },
-		},
-		{
-			"leave",
-			func(ctx context.Context) (first, last time.Duration, err error) { return c.Leave(ctx, n/3) },
-		},
-		{
-			"kill",
-			func(ctx context.Context) (first, last time.Duration, err error) { return c.Kill(ctx, n/4) },
-		},
-	}
 }

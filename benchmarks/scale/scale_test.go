@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim"
-	"github.com/swim-go/swim/benchmarks/internal/cluster"
+	"github.com/swim-go/swim/benchmarks/internal/peer"
 	"github.com/swim-go/swim/benchmarks/internal/report"
 	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/transport"
@@ -22,7 +22,7 @@ func climbed(t *testing.T, l ladder, faults transport.Faults) map[string]float64
 	t.Helper()
 	var lines bytes.Buffer
 	l.transport = "memory"
-	l.network = func() cluster.Listen {
+	l.network = func() peer.Listen {
 		n := transport.NewMemoryNetwork(1)
 		n.SetFaults(faults)
 		return func(name string) (swim.Transport, error) { return n.Listen(name) }

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/swim-go/swim/benchmarks/internal/cluster"
+	"github.com/swim-go/swim/benchmarks/internal/gauge"
 	"github.com/swim-go/swim/benchmarks/internal/progress"
 	"github.com/swim-go/swim/benchmarks/internal/report"
 	"github.com/swim-go/swim/internal/core"
@@ -104,7 +104,7 @@ func simulateOne(r *report.Report, seed uint64, n int, idle time.Duration) costs
 		r.Add(report.Row{Experiment: "scale", Setting: fmt.Sprintf("simulator, n=%d", n), Metric: metric, Value: value, Unit: unit})
 	}
 	c := costs{nodes: n}
-	heap, began := cluster.HeapBytes(), cluster.CPU()
+	heap, began := gauge.HeapBytes(), gauge.CPU()
 	s := newSimulation(seed)
 	w := &watcher{}
 	s.OnEvent = w.see
@@ -115,13 +115,13 @@ func simulateOne(r *report.Report, seed uint64, n int, idle time.Duration) costs
 	if n <= mostJoining {
 		add("all see all after", s.Now().Seconds(), "s")
 	}
-	add("CPU of forming", (cluster.CPU() - began).Seconds(), "s")
+	add("CPU of forming", (gauge.CPU() - began).Seconds(), "s")
 
 	s.Run(s.Now() + settling)
 	packets, bytes := sent(s)
-	began = cluster.CPU()
+	began = gauge.CPU()
 	s.Run(s.Now() + idle)
-	used := cluster.CPU() - began
+	used := gauge.CPU() - began
 	morePackets, moreBytes := sent(s)
 	perNode := idle.Seconds() * float64(n)
 	bytesPerSecond := float64(moreBytes-bytes) / perNode
@@ -131,7 +131,7 @@ func simulateOne(r *report.Report, seed uint64, n int, idle time.Duration) costs
 	if used > 0 { // the clock of CPU time may be too coarse for a few nodes
 		add("times real time", idle.Seconds()/used.Seconds(), "")
 	}
-	rows := float64(cluster.HeapBytes()-heap) / float64(n)
+	rows := float64(gauge.HeapBytes()-heap) / float64(n)
 	add("heap per node", rows/1024, "KiB")
 	add("heap per row of a table", rows/float64(n), "B")
 
@@ -148,8 +148,8 @@ func simulateOne(r *report.Report, seed uint64, n int, idle time.Duration) costs
 	c.vanished = vanish(s, w, n/4)
 	add("a host vanishes, known to all", c.vanished.Seconds(), "s")
 	add("suspicions", float64(w.suspicions), "")
-	add("peak memory of the process", cluster.PeakBytes()/1e9, "GB")
-	if real, err := cluster.HeapOfMembers(n, 0); err == nil {
+	add("peak memory of the process", gauge.PeakBytes()/1e9, "GB")
+	if real, err := gauge.HeapOfMembers(n, 0); err == nil {
 		add("heap of a real node for its members", real/1e6, "MB")
 	}
 	return c

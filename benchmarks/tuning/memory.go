@@ -3,7 +3,7 @@ package main
 import (
 	"fmt"
 
-	real "github.com/swim-go/swim/benchmarks/internal/cluster"
+	"github.com/swim-go/swim/benchmarks/internal/gauge"
 	"github.com/swim-go/swim/benchmarks/internal/progress"
 	"github.com/swim-go/swim/benchmarks/internal/report"
 )
@@ -15,7 +15,7 @@ func memory(b *bench) {
 	b.Note("alone. It includes the queued news about the members, as after a join.")
 	for n := range progress.Parts(b.Progress, pick(b, []int{1000}, []int{1000, 10_000}), byMembers) {
 		for _, meta := range []int{0, 100} {
-			bytes, err := real.HeapOfMembers(n, meta)
+			bytes, err := gauge.HeapOfMembers(n, meta)
 			if err != nil {
 				report.Exit(err)
 			}

@@ -2,6 +2,8 @@ package detect
 
 import (
 	"context"
+	"crypto/tls"
+	"crypto/x509"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -14,36 +16,33 @@ import (
 	"time"
 
 	"github.com/swim-go/swim"
-	"github.com/swim-go/swim/benchmarks/internal/authority"
-	"github.com/swim-go/swim/benchmarks/internal/cluster"
+	"github.com/swim-go/swim/benchmarks/internal/gauge"
 	"github.com/swim-go/swim/benchmarks/internal/harness"
 	"github.com/swim-go/swim/benchmarks/internal/peer"
 	"github.com/swim-go/swim/benchmarks/internal/report"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/transport"
 	"github.com/swim-go/swim/transport/quic"
 )
 
 // worker is the configuration of the process of a node.
-type worker struct{ Library, Name, Host, Authority string }
+type worker struct {
+	Library, Name, Host string
+	// Authority and Key are the DER of the authority of all certificates.
+	Authority, Key []byte
+}
 
 // rolePrefix begins the role of a worker. The rest is the worker as JSON.
 const rolePrefix = "node "
 
-// sharedAuthority returns the authority of all certificates, as text.
-var sharedAuthority = sync.OnceValues(func() (string, error) {
-	a, err := authority.New()
-	if err != nil {
-		return "", err
-	}
-	return a.Text()
-})
+var authority = sync.OnceValue(testenv.Authority)
 
 func nodeRole(library, name, host string) (string, error) {
-	a, err := sharedAuthority()
+	key, err := x509.MarshalPKCS8PrivateKey(authority().PrivateKey)
 	if err != nil {
 		return "", err
 	}
-	text, err := json.Marshal(worker{library, name, host, a})
+	text, err := json.Marshal(worker{library, name, host, authority().Leaf.Raw, key})
 	return rolePrefix + string(text), err
 }
 
@@ -115,7 +114,7 @@ func (w *worker) run() error {
 				}
 			}()
 		case "usage":
-			tell(line{Kind: used, CPU: cluster.CPU()})
+			tell(line{Kind: used, CPU: gauge.CPU()})
 		case "exit":
 			os.Exit(3)
 		case "panic":
@@ -188,14 +187,15 @@ func (w *worker) start() (_ node, err error) {
 }
 
 func (w *worker) listenSecure(c transport.TCPConfig) (swim.Transport, error) {
-	a, err := authority.Parse(w.Authority)
+	leaf, err := x509.ParseCertificate(w.Authority)
 	if err != nil {
 		return nil, err
 	}
-	certificate, err := a.Config(w.Name)
+	key, err := x509.ParsePKCS8PrivateKey(w.Key)
 	if err != nil {
 		return nil, err
 	}
+	certificate := testenv.TLS(testenv.Member(time.Hour, w.Name), &tls.Certificate{Leaf: leaf, PrivateKey: key})
 	if w.Library == QUIC {
 		return quic.Listen(quic.Config{Bind: c.Bind, TLS: certificate})
 	}

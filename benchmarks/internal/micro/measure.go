@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/swim-go/swim/benchmarks/internal/cluster"
+	"github.com/swim-go/swim/benchmarks/internal/gauge"
 	"github.com/swim-go/swim/benchmarks/internal/peer"
 	"github.com/swim-go/swim/benchmarks/internal/report"
 )
@@ -30,10 +30,10 @@ func costOf(n int, f func() error) (cost, error) {
 	var before, after runtime.MemStats
 	runtime.GC()
 	runtime.ReadMemStats(&before)
-	cpu, at := cluster.CPU(), time.Now()
+	cpu, at := gauge.CPU(), time.Now()
 	err := f()
 	wall := time.Since(at)
-	cpu = cluster.CPU() - cpu
+	cpu = gauge.CPU() - cpu
 	runtime.ReadMemStats(&after)
 	per := func(v float64) float64 { return v / float64(n) }
 	return cost{

@@ -2,9 +2,12 @@ package peer
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"sync/atomic"
 	"time"
+
+	"github.com/swim-go/swim/benchmarks/internal/report"
 )
 
 // question is a change that all running nodes but its subject have to notice.
@@ -33,6 +36,15 @@ type Answer struct {
 	Missing int             // the number of those that did not
 }
 
+// Known returns the times until the first and until all others noticed a change.
+// It fails if some did not.
+func Known(a Answer, err error) (first, last time.Duration, _ error) {
+	if err == nil && a.Missing > 0 {
+		err = fmt.Errorf("only %d of %d nodes noticed the change in time", len(a.Took), len(a.Took)+a.Missing)
+	}
+	return report.Quantile(a.Took, 0), report.Quantile(a.Took, 1), err
+}
+
 // Kill ends a node without a departure, and waits until all others have
 // declared it gone, or ctx ends.
 func (c *Cluster) Kill(ctx context.Context, subject int) (Answer, error) {
@@ -40,6 +52,14 @@ func (c *Cluster) Kill(ctx context.Context, subject int) (Answer, error) {
 	gone := name(subject)
 	return c.ask(ctx, subject, func(e *Event) bool { return e.Kind == Failed && e.Subject == gone },
 		func() error { return c.Nodes[subject].Kill() })
+}
+
+// Leave lets a node of [Swim] leave, and waits for the others as Kill does.
+func (c *Cluster) Leave(ctx context.Context, subject int) (Answer, error) {
+	c.gone[subject].Store(true)
+	gone := name(subject)
+	return c.ask(ctx, subject, func(e *Event) bool { return e.Kind == Left && e.Subject == gone },
+		func() error { return c.Nodes[subject].(*swimNode).Leave(ctx) })
 }
 
 // Update gives a node new metadata, and waits for the others as Kill does. text
@@ -118,7 +138,7 @@ func (c *Cluster) ask(ctx context.Context, subject int, saw func(*Event) bool, d
 	return a, err
 }
 
-// Running returns the indexes of the nodes that were not killed.
+// Running returns the indexes of the nodes that were not killed and have not left.
 func (c *Cluster) Running() (numbers []int) {
 	for i := range c.Nodes {
 		if !c.gone[i].Load() {

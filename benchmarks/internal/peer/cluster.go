@@ -19,14 +19,15 @@ type Cluster struct {
 	// newcomers are the nodes of Grow. Their events are ignored.
 	newcomers []Node
 
-	index    map[string]int // by name; read-only once nodes run
-	live     []atomic.Int32 // the number of others that each node sees
-	gone     []atomic.Bool  // the nodes that were killed
-	closing  atomic.Bool
-	complete atomic.Int64 // the number of nodes that see all others
-	failures atomic.Int64
-	changed  chan struct{}
-	asked    atomic.Pointer[question]
+	index      map[string]int // by name; read-only once nodes run
+	live       []atomic.Int32 // the number of others that each node sees
+	gone       []atomic.Bool  // the nodes that were killed or have left
+	closing    atomic.Bool
+	complete   atomic.Int64 // the number of nodes that see all others
+	failures   atomic.Int64
+	suspicions atomic.Int64
+	changed    chan struct{}
+	asked      atomic.Pointer[question]
 }
 
 // Start starts n nodes that do not know each other.
@@ -69,6 +70,10 @@ func (c *Cluster) Complete() int { return int(c.complete.Load()) }
 // is gone.
 func (c *Cluster) Failures() int64 { return c.failures.Load() }
 
+// Suspicions is Failures for reports that a running node is suspect, which only
+// swim makes.
+func (c *Cluster) Suspicions() int64 { return c.suspicions.Load() }
+
 // watch takes an event of the node with index at.
 func (c *Cluster) watch(at int, e *Event) {
 	if c.closing.Load() || c.gone[at].Load() {
@@ -93,13 +98,18 @@ func (c *Cluster) count(at, subject int, k Kind) {
 		if c.live[at].Add(1) == others {
 			c.complete.Add(1)
 		}
-	case Failed:
+	case Failed, Left:
 		if c.live[at].Add(-1) == others-1 {
 			c.complete.Add(-1)
 		}
 		if !c.gone[subject].Load() {
 			c.failures.Add(1)
 		}
+	case Suspected:
+		if !c.gone[subject].Load() {
+			c.suspicions.Add(1)
+		}
+		return
 	default:
 		return
 	}
@@ -119,10 +129,20 @@ type Joins struct {
 	// do not see all join again, 0 for never. Gossip may miss a node, and the
 	// next comparison of tables may be minutes away.
 	Again time.Duration
+	// Once makes a failed join an error. Otherwise it is repeated.
+	Once bool
 }
 
 // Storm lets all nodes join at the same time.
 func Storm() Joins { return Joins{AtOnce: 1 << 20} }
+
+// JoinAll lets all nodes join at the same time, and waits until all see all. It
+// fails if a join does, or after limit.
+func (c *Cluster) JoinAll(ctx context.Context, limit time.Duration) (Formation, error) {
+	ctx, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+	return c.Form(ctx, Joins{AtOnce: len(c.Nodes), Once: true})
+}
 
 // Gently lets n nodes join a few at a time, as if machines started one after
 // the other, until all see all. All nodes run in this process and process each
@@ -149,17 +169,25 @@ func (c *Cluster) Form(ctx context.Context, how Joins) (f Formation, err error) 
 	var failed atomic.Int64
 	var joining sync.WaitGroup
 	slots := make(chan struct{}, min(how.AtOnce, len(c.Nodes)))
-	for _, n := range c.Nodes[1:] {
+	errs := make([]error, len(c.Nodes))
+	for i, n := range c.Nodes[1:] {
 		slots <- struct{}{}
 		joining.Go(func() {
 			defer func() { <-slots }()
-			failed.Add(int64(c.join(ctx, n)))
+			if how.Once {
+				errs[i] = n.Join(ctx, c.Nodes[0].Addr())
+			} else {
+				failed.Add(int64(c.join(ctx, n)))
+			}
 		})
 		if Wait(ctx, how.Apart) != nil {
 			break
 		}
 	}
 	joining.Wait()
+	if errs = slices.DeleteFunc(errs, func(err error) bool { return err == nil }); len(errs) > 0 {
+		return f, fmt.Errorf("%d of %d joins failed, one of them: %w", len(errs), len(c.Nodes)-1, errs[0])
+	}
 	f.Failed = int(failed.Load())
 	f.Joined = time.Since(begin)
 	for c.Complete() < len(c.Nodes) {

@@ -40,13 +40,15 @@ type Node interface {
 // Kind is the kind of an Event.
 type Kind uint8
 
-// The kinds of events. There is none for suspicions, which memberlist does not
-// report: see Counts.
+// The kinds of events. Only swim reports Suspected and Left. See Counts for the
+// suspicions of memberlist.
 const (
-	Joined  Kind = iota + 1 // Subject is a member
-	Updated                 // Subject has new metadata
-	Failed                  // Subject has failed or left
-	Heard                   // a broadcast was delivered
+	Joined    Kind = iota + 1 // Subject is a member
+	Updated                   // Subject has new metadata
+	Suspected                 // Subject is suspect
+	Failed                    // Subject has failed, or with memberlist has left
+	Left                      // Subject has left
+	Heard                     // a broadcast was delivered
 )
 
 // Event is a change that a node noticed.
@@ -68,6 +70,8 @@ type Counts struct {
 	// Suspicions is the number of times that a node marked another as suspect,
 	// rightly or not.
 	Suspicions uint64
+	// Stalls is the number of times that a node of swim noticed its own stall.
+	Stalls uint64
 }
 
 // Version returns the version of a module in this build: "devel" for a local

@@ -6,7 +6,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/swim-go/swim/benchmarks/internal/cluster"
+	"github.com/swim-go/swim/benchmarks/internal/gauge"
 )
 
 // Usage is the use of resources by the process and all nodes of a cluster so
@@ -27,7 +27,7 @@ func (c *Cluster) Usage() Usage {
 	var mem runtime.MemStats
 	runtime.ReadMemStats(&mem)
 	return Usage{
-		At: time.Now(), CPU: cluster.CPU(), Wakeups: cluster.Wakeups(), Garbage: mem.TotalAlloc, Mallocs: mem.Mallocs,
+		At: time.Now(), CPU: gauge.CPU(), Wakeups: gauge.Wakeups(), Garbage: mem.TotalAlloc, Mallocs: mem.Mallocs,
 		Counts: counts, Failures: c.Failures(),
 	}
 }
@@ -41,6 +41,7 @@ type Spent struct {
 	Mallocs        uint64
 	Packets, Bytes uint64
 	Suspicions     uint64
+	Stalls         uint64
 	Failures       int64
 }
 
@@ -51,6 +52,7 @@ func (u *Usage) Since(before *Usage) Spent {
 		Garbage: u.Garbage - before.Garbage, Mallocs: u.Mallocs - before.Mallocs,
 		Packets: u.Counts.Packets - before.Counts.Packets, Bytes: u.Counts.Bytes - before.Counts.Bytes,
 		Suspicions: u.Counts.Suspicions - before.Counts.Suspicions, Failures: u.Failures - before.Failures,
+		Stalls: u.Counts.Stalls - before.Counts.Stalls,
 	}
 }
 
@@ -73,7 +75,7 @@ type Stock struct {
 // TakeStock collects garbage and returns the current Stock.
 func TakeStock() Stock {
 	runtime.GC() // a second one frees the objects that finalizers have released
-	return Stock{cluster.HeapBytes(), runtime.NumGoroutine()}
+	return Stock{gauge.HeapBytes(), runtime.NumGoroutine()}
 }
 
 // afterwards is the time by which goroutines may outlive their node: a running

@@ -1,10 +1,11 @@
-package cluster
+package peer
 
 import (
 	"context"
 	"errors"
 	"runtime"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -21,15 +22,13 @@ func memory() (*transport.MemoryNetwork, Listen) {
 
 func started(t *testing.T, n int, listen Listen) *Cluster {
 	t.Helper()
-	c, err := Start(t.Context(), n, listen)
+	c, err := Start(t.Context(), &Swim{Listen: listen}, Loopback(), n)
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(c.Close)
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-	defer cancel()
-	if joined, settled, err := c.JoinAll(ctx); err != nil || joined > settled {
-		t.Fatalf("joined after %v, settled after %v: %v", joined, settled, err)
+	if f, err := c.JoinAll(t.Context(), time.Minute); err != nil || f.Joined > f.Settled {
+		t.Fatalf("%+v, %v", f, err)
 	}
 	return c
 }
@@ -39,12 +38,12 @@ func TestChangesReachAllAndNobodyIsAccused(t *testing.T) {
 		_, listen := memory()
 		c := started(t, 8, listen)
 		time.Sleep(time.Minute)
-		for name, do := range map[string]func() (time.Duration, time.Duration, error){
-			"update": func() (time.Duration, time.Duration, error) { return c.Update(t.Context(), 1, "new") },
-			"leave":  func() (time.Duration, time.Duration, error) { return c.Leave(t.Context(), 2) },
-			"kill":   func() (time.Duration, time.Duration, error) { return c.Kill(t.Context(), 3) },
+		for name, do := range map[string]func() (Answer, error){
+			"update": func() (Answer, error) { return c.Update(t.Context(), 1, "new") },
+			"leave":  func() (Answer, error) { return c.Leave(t.Context(), 2) },
+			"kill":   func() (Answer, error) { return c.Kill(t.Context(), 3) },
 		} {
-			first, last, err := do()
+			first, last, err := Known(do())
 			if err != nil || first > last || last > 20*time.Second || name == "kill" && first <= 0 {
 				t.Errorf("%s: first %v, last %v, %v", name, first, last, err)
 			}
@@ -79,7 +78,7 @@ func TestUnheardChange(t *testing.T) {
 		net.Isolate(name(0), name(1), name(2))
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
-		if _, _, err := c.Update(ctx, 0, "new"); !errors.Is(err, context.DeadlineExceeded) {
+		if _, _, err := Known(c.Update(ctx, 0, "new")); err == nil || !strings.Contains(err.Error(), "0 of 2") {
 			t.Errorf("error %v", err)
 		}
 	})
@@ -88,13 +87,13 @@ func TestUnheardChange(t *testing.T) {
 func TestFailedJoinsAreCounted(t *testing.T) {
 	testenv.Virtual(t, func(t *testing.T) {
 		net, listen := memory()
-		c, err := Start(t.Context(), 3, listen)
+		c, err := Start(t.Context(), &Swim{Listen: listen}, Loopback(), 3)
 		if err != nil {
 			t.Fatal(err)
 		}
 		defer c.Close()
 		net.Isolate(name(2))
-		_, _, err = c.JoinAll(t.Context())
+		_, err = c.JoinAll(t.Context(), time.Hour)
 		if !errors.Is(err, swim.ErrNotJoined) || !strings.Contains(err.Error(), "1 of 2") {
 			t.Errorf("error %v", err)
 		}
@@ -102,23 +101,24 @@ func TestFailedJoinsAreCounted(t *testing.T) {
 }
 
 func TestQuestionIsAnsweredByAllOthers(t *testing.T) {
-	q := question{subject: "a", begin: time.Now().Add(-time.Second), want: 2, all: make(chan struct{}), told: make(map[string]bool)}
-	for _, node := range []string{"b", "a", "b"} {
-		q.tell(node)
+	q := question{begin: time.Now().Add(-time.Second), after: make([]atomic.Int64, 3), all: make(chan struct{})}
+	q.left.Store(2)
+	for _, node := range []int{1, q.subject, 1} {
+		q.told(node)
 	}
 	select {
 	case <-q.all:
-		t.Fatal("c has not told it yet")
+		t.Fatal("node 2 has not told it yet")
 	default:
 	}
-	q.tell("c")
+	q.told(2)
 	select {
 	case <-q.all:
 	default:
 		t.Fatal("all have told it")
 	}
-	if q.first < time.Second || q.first > q.last {
-		t.Errorf("first %v, last %v", q.first, q.last)
+	if first, last := q.after[1].Load(), q.after[2].Load(); first < int64(time.Second) || first > last {
+		t.Errorf("first %v, last %v", first, last)
 	}
 }
 
@@ -126,12 +126,12 @@ func TestListenErrorLeavesNothing(t *testing.T) {
 	refused := errors.New("refused")
 	count := 0
 	net := transport.NewMemoryNetwork(1)
-	_, err := Start(t.Context(), 3, func(name string) (swim.Transport, error) {
+	_, err := Start(t.Context(), &Swim{Listen: func(name string) (swim.Transport, error) {
 		if count++; count == 3 {
 			return nil, refused
 		}
 		return net.Listen(name)
-	})
+	}}, Loopback(), 3)
 	if !errors.Is(err, refused) {
 		t.Fatalf("error %v", err)
 	}
@@ -140,32 +140,12 @@ func TestListenErrorLeavesNothing(t *testing.T) {
 	}
 }
 
-func TestCanary(t *testing.T) {
-	testenv.Virtual(t, func(t *testing.T) {
-		c := StartCanary()
-		time.Sleep(time.Second)
-		if rarely, most := c.Stop(); rarely != 0 || most != 0 || len(c.late) < 198 {
-			t.Errorf("late by %v and %v, of %d", rarely, most, len(c.late))
-		}
-		if rarely, most := (&Canary{stop: make(chan struct{}), ended: closed(), late: []time.Duration{1, 3, 2}}).Stop(); rarely != 3 || most != 3 {
-			t.Errorf("late by %v and %v, want 3 and 3", rarely, most)
-		}
-	})
-}
-
-func closed() chan struct{} {
-	c := make(chan struct{})
-	close(c)
-	return c
-}
-
 func TestShare(t *testing.T) {
-	at := time.Now()
-	before, after := Usage{At: at}, Usage{At: at.Add(time.Second), CPU: time.Duration(runtime.NumCPU()) * time.Second / 4}
-	if got := after.Share(&before); got != 25 {
+	spent := Spent{Elapsed: time.Second, CPU: time.Duration(runtime.NumCPU()) * time.Second / 4}
+	if got := spent.Share(); got != 25 {
 		t.Errorf("%v %% of all processors, want 25", got)
 	}
-	if got := before.Share(&before); got != 0 {
+	if got := new(Spent).Share(); got != 0 {
 		t.Errorf("%v %% in no time", got)
 	}
 }

@@ -10,6 +10,9 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"golang.org/x/exp/apidiff"
+	"golang.org/x/tools/go/packages"
 )
 
 // compareAPI fails if the working tree breaks a program or a script that was
@@ -23,11 +26,7 @@ func compareAPI(root, temp string) error {
 	if len(releases) == 0 {
 		return errors.New(".ci/baseline is empty; write the commit of each release on a line")
 	}
-	apidiff, err := shell{}.run("go", "tool", "-n", "apidiff")
-	if err != nil {
-		return err
-	}
-	c := comparison{root: root, temp: temp, apidiff: apidiff}
+	c := comparison{root: root, temp: temp}
 	if c.present, err = c.surfaceOf(root); err != nil {
 		return err
 	}
@@ -50,13 +49,12 @@ func compareAPI(root, temp string) error {
 // comparison compares the working tree in root with releases.
 type comparison struct {
 	root, temp string
-	apidiff    string // the path of that program
 	present    surface
 }
 
 // surface is what the users of a version can rely on.
 type surface struct {
-	modules  map[string]string // the export data of apidiff, by module path
+	modules  map[string]*apidiff.Module // by module path
 	commands []string
 	served   []string
 	objects  []object
@@ -71,10 +69,9 @@ func (c comparison) surfaceOf(tree string) (s surface, err error) {
 	if err != nil {
 		return s, err
 	}
-	s.modules = make(map[string]string)
-	for i, m := range modules {
-		s.modules[m.path] = filepath.Join(dir, fmt.Sprint(i, ".api"))
-		if _, err := (shell{filepath.Join(tree, m.dir), []string{portable}}).run(c.apidiff, "-m", "-w", s.modules[m.path], m.path); err != nil {
+	s.modules = make(map[string]*apidiff.Module)
+	for _, m := range modules {
+		if s.modules[m.path], err = exported(shell{filepath.Join(tree, m.dir), []string{portable}}, m.path); err != nil {
 			return s, err
 		}
 	}
@@ -82,7 +79,7 @@ func (c comparison) surfaceOf(tree string) (s surface, err error) {
 	if s.commands, err = commandLines(tree, program); err != nil {
 		return s, err
 	}
-	if s.objects, err = jsonObjects(tree); err != nil {
+	if s.objects, err = jsonObjects(shell{tree, []string{portable}}); err != nil {
 		return s, err
 	}
 	var optional []string
@@ -97,6 +94,22 @@ func (c comparison) surfaceOf(tree string) (s surface, err error) {
 	}
 	s.served, err = served(program, routes, optional)
 	return s, err
+}
+
+// exported returns the public packages of a module. A folder with only tests
+// has none: no program can import it.
+func exported(module shell, path string) (*apidiff.Module, error) {
+	list, err := module.run("go", "list", "-f", "{{if or .GoFiles .CgoFiles}}{{.ImportPath}}{{end}}", "./...")
+	if err != nil {
+		return nil, err
+	}
+	public := slices.DeleteFunc(strings.Fields(list), func(pkg string) bool { return strings.Contains(pkg+"/", "/internal/") })
+	loaded, err := module.load(packages.NeedName|packages.NeedTypes, public)
+	api := &apidiff.Module{Path: path}
+	for _, pkg := range loaded {
+		api.Packages = append(api.Packages, pkg.Types)
+	}
+	return api, err
 }
 
 func (c comparison) breaksSince(release string) (breaks []string, err error) {
@@ -114,17 +127,14 @@ func (c comparison) breaksSince(release string) (breaks []string, err error) {
 	lost := slices.Concat(missing(old.commands, c.present.commands), missing(old.served, c.present.served),
 		lostFields(old.objects, c.present.objects))
 	for _, path := range slices.Sorted(maps.Keys(old.modules)) {
-		if c.present.modules[path] == "" {
+		if c.present.modules[path] == nil {
 			lost = append(lost, "module "+path)
 			continue
 		}
-		// Apidiff exits with 0 even if it finds changes.
-		changes, err := shell{}.run(c.apidiff, "-m", "-incompatible", old.modules[path], c.present.modules[path])
-		if err != nil {
-			return nil, err
-		}
-		for change := range strings.Lines(changes) {
-			breaks = append(breaks, strings.TrimSpace(change)+" (module "+path+")")
+		for _, change := range apidiff.ModuleChanges(old.modules[path], c.present.modules[path]).Changes {
+			if !change.Compatible {
+				breaks = append(breaks, "- "+change.Message+" (module "+path+")")
+			}
 		}
 	}
 	for _, line := range lost {

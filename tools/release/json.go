@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"go/ast"
 	"go/types"
-	"os"
 	"reflect"
 	"slices"
 	"strings"
@@ -23,25 +22,18 @@ type object struct {
 
 // jsonObjects returns the structs with JSON tags in cmd/swim of a tree, and in
 // the packages of the module that it imports.
-func jsonObjects(tree string) (objects []object, err error) {
-	paths, err := shell{tree, []string{portable}}.run("go", "list", "-deps", "-f", "{{if and .Module .Module.Main}}{{.ImportPath}}{{end}}", "./cmd/swim")
+func jsonObjects(tree shell) (objects []object, err error) {
+	paths, err := tree.run("go", "list", "-deps", "-f", "{{if and .Module .Module.Main}}{{.ImportPath}}{{end}}", "./cmd/swim")
 	if err != nil {
 		return nil, err
 	}
-	config := packages.Config{Mode: packages.LoadSyntax, Dir: tree, Env: append(os.Environ(), "GOWORK=off", portable)}
-	loaded, err := packages.Load(&config, strings.Fields(paths)...)
-	if err != nil {
-		return nil, err
-	}
+	loaded, err := tree.load(packages.LoadSyntax, strings.Fields(paths))
 	for _, pkg := range loaded {
-		if len(pkg.Errors) > 0 {
-			return nil, pkg.Errors[0]
-		}
 		for _, file := range pkg.Syntax {
 			objects = append(objects, objectsIn(pkg, file)...)
 		}
 	}
-	return objects, nil
+	return objects, err
 }
 
 func objectsIn(pkg *packages.Package, file *ast.File) (objects []object) {

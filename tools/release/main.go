@@ -31,6 +31,7 @@ import (
 	"strings"
 
 	"golang.org/x/mod/modfile"
+	"golang.org/x/tools/go/packages"
 )
 
 const rootModule = "github.com/swim-go/swim"
@@ -95,6 +96,18 @@ func (s shell) script(commands [][]string) error {
 		}
 	}
 	return nil
+}
+
+// load returns the packages with these import paths, unless one has an error.
+func (s shell) load(mode packages.LoadMode, paths []string) ([]*packages.Package, error) {
+	env := slices.Concat(os.Environ(), []string{"GOWORK=off"}, s.env)
+	loaded, err := packages.Load(&packages.Config{Mode: mode, Dir: s.dir, Env: env}, paths...)
+	for _, pkg := range loaded {
+		if len(pkg.Errors) > 0 {
+			return nil, pkg.Errors[0]
+		}
+	}
+	return loaded, err
 }
 
 // moduleFile is a go.mod, or an alternative to it for the flag -modfile.

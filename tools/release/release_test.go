@@ -11,6 +11,9 @@ import (
 var miniature = map[string]string{
 	"go.mod":            "module " + rootModule + "\ngo 1.26.0\n",
 	"swim.go":           "package swim\nfunc Start() {}\nfunc Stop() {}\n",
+	"docs/docs_test.go": "package docs\n",
+	"tags/tags.go":      "package tags\n",
+	"internal/a/a.go":   "package a\n",
 	"docs/migration.md": "replace example.org/other => " + rootModule + "/nested latest\n",
 	"nested/go.mod":     "module " + rootModule + "/nested\ngo 1.26.0\nrequire " + rootModule + " v0.1.0\nreplace " + rootModule + " => ../\n",
 	"nested/nested.go":  "package nested\nimport swim \"" + rootModule + "\"\nfunc New() { swim.Start() }\n",
@@ -129,11 +132,10 @@ func TestInstallUsesTheRequiredVersion(t *testing.T) {
 }
 
 func TestAPIMayOnlyGrow(t *testing.T) {
-	_, err := shell{}.run("go", "tool", "-n", "apidiff") // may download, so before the proxy is turned off
 	r := newRepository(t)
-	r.ok(err)
 	r.edit("swim.go", "func Stop", "func Added() {}\nfunc Stop")
 	r.edit("cmd/swim/main.go", "-json", `-added\n  -json`, "type info", "type renamed", "Sent int", "Sent, Lost uint64", "{why", `{more=\"x\",why`)
+	r.git("rm", "docs/docs_test.go", "internal/a/a.go") // no program can import these
 	r.ok(compareAPI(r.root, t.TempDir()))
 
 	r.commit()
@@ -141,13 +143,14 @@ func TestAPIMayOnlyGrow(t *testing.T) {
 	r.ok(writeFiles(r.root, map[string]string{"testdata/stored/keys.txt": "key"})) // after its release
 	r.commit()
 	r.edit("swim.go", "Stop", "stop", "Added", "added")
+	r.git("mv", "tags/tags.go", "tags/tags_test.go")
 	r.edit("nested/nested.go", "New()", "New(int)")
 	r.edit("testdata/stored/keys.txt", "key", "other")
 	r.edit("cmd/swim/main.go", "leave", "quit", "|rotate", "", "-socket", "-sock", "-json", "-json style", "-added", "-other",
 		"Sent, ", "", "epoch,string", "epoch", `To string "json:\"name`, `To string "json:\"to`,
 		"POST /v1/ping", "PUT /v1/ping", `public.Handle("GET /livez`, `private.Handle("GET /livez`, `[{\"addr\":1}]`, `{\"addr\":1}`,
 		"TYPE up", "TYPE alive", "late", "slow")
-	r.fails(compareAPI(r.root, t.TempDir()), "Stop: removed", "New: changed", "keys.txt: changed",
+	r.fails(compareAPI(r.root, t.TempDir()), "Stop: removed", "swim/tags: removed", "New: changed", "keys.txt: changed",
 		"leave: removed", "keys rotate: removed", "keys -socket VALUE: removed", "keys -json: removed",
 		"Added: removed", "keys -added: removed", // only the second release has these
 		"main.info: .rare[].Sent integer", "main.renamed: .epoch string", "main.ping: .name string",

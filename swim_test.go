@@ -16,6 +16,7 @@ import (
 	"unsafe"
 
 	"github.com/swim-go/swim/internal/node"
+	"github.com/swim-go/swim/internal/node/support"
 	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/transport"
 	"github.com/swim-go/swim/wire"
@@ -220,7 +221,7 @@ func TestStatsHaveAllCounters(t *testing.T) {
 	added := []string{"ClaimsRefused", "MessagesRefused", "LooksDropped"} // to a counter of the node
 	for part := range 5 {
 		for i := 0; ; i++ {
-			from := node.Stats{Counters: new(node.Counters)}
+			from := node.Stats{Counters: new(support.Counters)}
 			v := reflect.ValueOf([]any{&from, from.Counters, &from.Machine, &from.Broadcasts, &from.Watches}[part]).Elem()
 			if i == v.NumField() {
 				break

@@ -5,6 +5,7 @@ import (
 
 	"github.com/swim-go/swim/internal/guest"
 	"github.com/swim-go/swim/internal/node"
+	"github.com/swim-go/swim/internal/node/port"
 	"github.com/swim-go/swim/internal/unwrap"
 	"github.com/swim-go/swim/selector"
 )
@@ -37,7 +38,7 @@ func (c *Config) hidden(t Transport) (all []node.Hidden) {
 		}
 	}
 	if !node.IsGuest(t) { // its sockets are no wrapped layer
-		nameless := hides[IdentifyingTransport](t) && !node.TracesNames(t)
+		nameless := hides[IdentifyingTransport](t) && !port.TracesNames(t)
 		note(nameless, "Transport", "ReadPacketIdentity",
 			"a member may be able to use the name of another one in packets", passOn)
 		note(hides[StreamTransport](t), "Transport", "DialStream",

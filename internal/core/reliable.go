@@ -273,3 +273,8 @@ func (q *reliableQueue) deadline() time.Duration {
 	}
 	return q.due
 }
+
+// MaxUnconfirmed is the maximum number of messages to one member that wait for a
+// confirmation. Further calls of Send wait until one of them has ended, so that a
+// member that does not respond fills no queue that others need.
+const MaxUnconfirmed = 64

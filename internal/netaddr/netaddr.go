@@ -51,3 +51,9 @@ func Mask(ip netip.Addr) netip.Addr {
 	network, _ := ip.Prefix(64)
 	return network.Addr()
 }
+
+// IsLoopback reports whether only this host can reach addr.
+func IsLoopback(addr string) bool {
+	a, err := netip.ParseAddrPort(addr)
+	return err == nil && a.Addr().IsLoopback()
+}

@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/netaddr"
+	"github.com/swim-go/swim/internal/node/support"
 )
 
 // SetAdvertise replaces the address that this node announces.
@@ -41,7 +43,7 @@ const followInterval = 2 * time.Second
 // on a machine reach it there before the machine has a network, and that shows nothing.
 const localInterval = 10 * time.Second
 
-func (f *follower) found(addr string) { f.last, f.local = addr, isLoopback(addr) }
+func (f *follower) found(addr string) { f.last, f.local = addr, netaddr.IsLoopback(addr) }
 
 // unpinged is the time without a ping after which the address is looked at. Each member
 // has a neighbour that pings it in every second period. If periods are long, this node also
@@ -70,14 +72,14 @@ func (n *Node) follow(now time.Duration) {
 		return
 	}
 	n.follower.looks = true
-	n.runOnce(n.findAddress, nil)
+	n.RunOnce(n.findAddress, nil)
 }
 
 // findAddress announces the address of the transport if it has changed.
 func (n *Node) findAddress() {
 	addr := ""
 	defer func() { // also if the Transport ends this goroutine
-		_ = n.input(n.context, func(now time.Duration) {
+		_ = n.input(n.Context, func(now time.Duration) {
 			before := n.follower.last
 			n.follower.looks = false
 			if addr == "" || addr == before {
@@ -85,16 +87,16 @@ func (n *Node) findAddress() {
 			}
 			n.warnIfExposed(addr)
 			if n.follower.found(addr); n.follows && len(addr) <= n.cfg.MaxAddrBytes {
-				n.log.info("address of this host changed", "before", n.machine.Local().Addr, "addr", addr)
+				n.Log.Info("address of this host changed", "before", n.machine.Local().Addr, "addr", addr)
 				n.machine.SetAddr(now, addr)
 			}
 		})
 	}()
-	addr = n.layers.transport.Addr()
+	addr = n.layers.Transport.Addr()
 }
 
 // addressCheck is the check whether other members reach this node at the address
-// that it announces. The turn guards it.
+// that it announces. The lock guards it.
 type addressCheck struct {
 	ended     chan struct{} // closed at its end; nil if none is pending
 	unreached bool          // the result of the last one
@@ -103,7 +105,7 @@ type addressCheck struct {
 // checkAddress starts a check through the node at an address, unless this node
 // is known to be reached.
 func (n *Node) checkAddress(through string) {
-	_ = n.input(n.context, func(now time.Duration) {
+	_ = n.input(n.Context, func(now time.Duration) {
 		if n.machine.CheckAddress(now, through) && n.check.ended == nil {
 			n.check.ended = make(chan struct{})
 		}
@@ -120,7 +122,7 @@ func (n *Node) awaitCheck(ctx context.Context) {
 	select {
 	case <-ended:
 	case <-ctx.Done():
-	case <-n.closing:
+	case <-n.Closing:
 	}
 }
 
@@ -136,10 +138,10 @@ func (n *Node) addressChecked(e *core.Event) {
 	addr := n.machine.Local().Addr
 	switch {
 	case n.check.unreached && (!before || waits):
-		n.log.warn("announced address not reached by another member",
-			"announced", addr, "seen", printable(e.Text), "by", e.By,
+		n.Log.Warn("announced address not reached by another member",
+			"announced", addr, "seen", support.Printable(e.Text), "by", e.By,
 			"remedy", "set Config.Advertise to an address at which the hosts of all members reach this one")
 	case before && !n.check.unreached:
-		n.log.info("announced address reached again", "announced", addr)
+		n.Log.Info("announced address reached again", "announced", addr)
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/node/cause"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/wire"
 )
@@ -21,8 +22,9 @@ type answer struct {
 
 // waiter is a caller that waits for an answer, until its context ends.
 type waiter struct {
-	ctx   context.Context // nil if the request is a Knock
-	ended chan<- answer   // has room for it
+	ctx     context.Context
+	ended   chan<- answer // has room for it
+	knocked func(answer)  // takes the place of ctx and ended for a Knock
 	// problem is the error of the last stream, while the request goes on.
 	problem error
 	// For a message to a member: its name, whether the message fits into no
@@ -34,7 +36,7 @@ type waiter struct {
 	dialTime time.Duration
 }
 
-// waiters has the callers that wait, by the number of the request. The turn
+// waiters has the callers that wait, by the number of the request. The lock
 // guards it.
 type waiters map[uint32]waiter
 
@@ -49,8 +51,9 @@ func (ws waiters) remove(seq uint32) waiter {
 
 // answer ends the wait for a request, if there is one.
 func (ws waiters) answer(seq uint32, a answer) {
-	if w, ok := ws[seq]; ok {
-		delete(ws, seq)
+	if w := ws.remove(seq); w.knocked != nil {
+		w.knocked(a)
+	} else if w.ended != nil {
 		w.ended <- a
 	}
 }
@@ -60,7 +63,7 @@ func (ws waiters) answer(seq uint32, a answer) {
 func (ws waiters) noteProblem(seq uint32, err error) (waiter, bool) {
 	w, ok := ws[seq]
 	if ok {
-		if w.problem = err; isBlocked(err) {
+		if w.problem = err; cause.IsBlocked(err) {
 			w.blocked++
 		}
 		ws[seq] = w
@@ -82,5 +85,29 @@ func (n *Node) joined(e *core.Event) {
 func (ws waiters) answerSized(ack *wire.Message) {
 	if ack.Seq >= protocol.FirstSizedSeq && ws[ack.Seq].to == ack.Sender.Name {
 		ws.answer(ack.Seq, answer{})
+	}
+}
+
+// await waits for the answer to a request of the Machine. If ctx ends first,
+// giveUp tells the Machine.
+func (n *Node) await(ctx context.Context, seq uint32, ended <-chan answer, giveUp func(*core.Machine, time.Duration, uint32)) answer {
+	select {
+	case a := <-ended:
+		return a
+	case <-n.Closing:
+		return answer{err: cause.ErrClosed}
+	case <-ctx.Done():
+	}
+	var problem error
+	_ = n.do(context.Background(), func(now time.Duration) {
+		problem = n.waiters.remove(seq).problem
+		giveUp(n.machine, now, seq)
+		n.flush(nil)
+	})
+	select {
+	case a := <-ended: // it came meanwhile
+		return a
+	default:
+		return answer{err: ctx.Err(), problem: problem}
 	}
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/swim-go/swim/internal/broadcast"
 	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/node/port"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/wire"
 )
@@ -29,14 +30,14 @@ func newBroadcasts(c *Config, members *core.Machine, now time.Duration) *broadca
 }
 
 // flushBroadcasts passes on the outputs of the last input of the broadcasts.
-func (n *Node) flushBroadcasts(in *inbound) {
+func (n *Node) flushBroadcasts(in *port.Inbound) {
 	if n.cfg.rules.noBroadcasts {
 		return
 	}
 	if n.delivery != nil {
 		deliveries := n.broadcasts.Deliveries()
 		for i := range deliveries {
-			n.delivery.broadcast(&deliveries[i])
+			n.delivery.Broadcast(&deliveries[i])
 		}
 	}
 	n.transmit(n.broadcasts.Packets(), in)

@@ -7,6 +7,9 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/swim-go/swim/internal/node/cause"
+	"github.com/swim-go/swim/internal/node/seek"
+	"github.com/swim-go/swim/internal/node/support"
 	"github.com/swim-go/swim/internal/protocol"
 )
 
@@ -25,22 +28,22 @@ type StreamResult struct {
 
 // CheckStream sends a member a long ping over a new stream. It waits for the
 // response until ctx or the node ends.
-func (n *Node) CheckStream(ctx context.Context, name, addr string) StreamResult {
+func (i Inspector) CheckStream(ctx context.Context, name, addr string) StreamResult {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	defer context.AfterFunc(n.context, cancel)()
-	defer n.port.beginCheck(addr)()
+	defer context.AfterFunc(i.node.Context, cancel)()
+	defer i.node.port.BeginCheck(addr)()
 	padding := make([]byte, longPingBytes)
 	_, _ = rand.Read(padding) // it never fails; zeros could be compressed
 	var accepted atomic.Bool
 	results := make(chan error, checkTries)
 	begin := func(time.Duration) { // in the loop; see nameAt
-		ping := n.paths.NewPing(name, protocol.FirstSizedSeq)
+		ping := i.node.paths.NewPing(name, protocol.FirstSizedSeq)
 		ping.Payload = padding
-		n.runOnce(func() {
-			err := errNotReturned
+		i.node.RunOnce(func() {
+			err := support.ErrNotReturned
 			defer func() { results <- err }()
-			err = n.port.exchange(ctx, 0, addr, &ping, &acceptance{report: func() { accepted.Store(true) }}, misnamed)
+			err = i.node.port.PingOverStream(ctx, addr, &ping, func() { accepted.Store(true) })
 		}, nil)
 	}
 	again := time.NewTimer(0)
@@ -48,16 +51,16 @@ func (n *Node) CheckStream(ctx context.Context, name, addr string) StreamResult 
 	for begun := 0; ; {
 		select {
 		case <-again.C:
-			if n.do(ctx, begin) != nil {
+			if i.node.do(ctx, begin) != nil {
 				return StreamResult{Accepted: accepted.Load()}
 			}
 			if begun++; begun < checkTries {
-				again.Reset(knockInterval / 2)
+				again.Reset(seek.KnockInterval / 2)
 			}
 		case err := <-results:
 			result := StreamResult{Accepted: accepted.Load(), Passed: err == nil}
-			if err != nil && !errors.Is(err, errUnanswered) {
-				result.Reason = Mismatch(err)
+			if err != nil && !errors.Is(err, cause.ErrUnanswered) {
+				result.Reason = cause.Mismatch(err)
 			}
 			return result
 		case <-ctx.Done():

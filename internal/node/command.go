@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/swim-go/swim/internal/node/cause"
 	"github.com/swim-go/swim/wire"
 )
 
@@ -34,12 +35,12 @@ func (n *Node) do(ctx context.Context, f func(now time.Duration)) error {
 		case <-done:
 			return nil
 		default:
-			return ErrClosed // a layer has ended the loop
+			return cause.ErrClosed // a layer has ended the loop
 		}
 	case <-ctx.Done():
 		return fmt.Errorf("swim: nothing was done: %w", ctx.Err())
-	case <-n.closing:
-		return ErrClosed
+	case <-n.Closing:
+		return cause.ErrClosed
 	}
 }
 
@@ -54,7 +55,7 @@ func (n *Node) input(ctx context.Context, f func(now time.Duration)) error {
 		}
 	})
 	if err == nil && left {
-		return ErrClosed
+		return cause.ErrClosed
 	}
 	return err
 }
@@ -64,7 +65,7 @@ func (n *Node) takesPart(ctx context.Context) error {
 	var left bool
 	err := n.do(ctx, func(time.Duration) { left = n.hasLeft() })
 	if err == nil && left {
-		return ErrClosed
+		return cause.ErrClosed
 	}
 	return err
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/node/cause"
 	"github.com/swim-go/swim/wire"
 )
 
@@ -14,7 +15,7 @@ var errGuestDismissal = errors.New("swim: a cluster of memberlist has no dismiss
 
 // Dismiss makes a failed member one that has left, for the users of all nodes.
 func (n *Node) Dismiss(ctx context.Context, name string) error {
-	if n.layers.guest != nil {
+	if n.layers.Guest != nil {
 		return errGuestDismissal
 	}
 	var state wire.State
@@ -41,8 +42,8 @@ func (name neverListed) Error() string {
 	return fmt.Sprintf("swim: no member has the name %q; check it in the list of members; one that is forgotten needs no dismissal", string(name))
 }
 
-func (neverListed) Unwrap() error { return ErrUnknownMember }
+func (neverListed) Unwrap() error { return cause.ErrUnknownMember }
 
 func (n *Node) logDismissal(e *core.Event) {
-	n.log.info("member dismissed", "name", e.After.Name, "addr", e.After.Addr, "by", e.By)
+	n.Log.Info("member dismissed", "name", e.After.Name, "addr", e.After.Addr, "by", e.By)
 }

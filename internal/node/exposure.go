@@ -6,6 +6,8 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
+
+	"github.com/swim-go/swim/internal/netaddr"
 )
 
 // warnIfExposed warns once that the node trusts the network, as soon as other
@@ -13,7 +15,7 @@ import (
 // after Start: a transport that binds all addresses has a loopback address until
 // the network is up. Behind a proxy, only the announced address tells.
 func (n *Node) warnIfExposed(addr string) {
-	if n.warned || !n.layers.trustsNetwork() {
+	if n.warned || !n.layers.TrustsNetwork() {
 		return
 	}
 	if !n.cfg.BindsAll && n.isLocal(addr) {
@@ -23,10 +25,10 @@ func (n *Node) warnIfExposed(addr string) {
 	}
 	n.warned = true
 	remedy := "set Config.Sealer, or use TLS"
-	if n.layers.guest != nil {
+	if n.layers.Guest != nil {
 		remedy = "give the cluster a key, such as a SecretKey of memberlist, and accept no plain packets"
 	}
-	n.log.warn("no Sealer: every packet from the network is trusted", "addr", addr, "remedy", remedy)
+	n.Log.Warn("no Sealer: every packet from the network is trusted", "addr", addr, "remedy", remedy)
 }
 
 // isLocal reports whether addr is known to be reached from this host only. A
@@ -40,11 +42,11 @@ func (n *Node) isLocal(addr string) bool {
 			return isLocalHost(host)
 		}
 	}
-	return n.layers.overMemory || isSocketFile(addr)
+	return n.layers.OverMemory || isSocketFile(addr)
 }
 
 func isLocalHost(host string) bool {
-	return strings.EqualFold(host, "localhost") || isLoopback(net.JoinHostPort(host, "0"))
+	return strings.EqualFold(host, "localhost") || netaddr.IsLoopback(net.JoinHostPort(host, "0"))
 }
 
 func isSocketFile(addr string) bool {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/swim-go/swim/internal/core"
 	"github.com/swim-go/swim/internal/guest"
+	"github.com/swim-go/swim/internal/node/delivery"
 	"github.com/swim-go/swim/wire"
 )
 
@@ -70,12 +71,13 @@ func (c Config) asGuest(pace guest.Pace) Config {
 
 // meet tells the transport of a guest about the node.
 func (n *Node) meet(t guest.Transport) {
+	n.search = &search{Env: n.Env, node: n, cfg: &n.cfg, guest: t, directory: n.directory}
 	host := guest.Host{Name: n.directory.Self(), Member: n.directory.Member, Members: n.directory.List}
-	host.Message, host.Rejoin, host.Watches = n.guestMessage, n.rejoin, n.watches.enabled
-	host.Refuse, host.Warn = n.port.noteRefusal, n.log.warn
+	host.Message, host.Rejoin, host.Watches = n.guestMessage, n.search.rejoin, n.watches.enabled
+	host.Refuse, host.Warn = n.port.NoteRefusal, n.Log.Warn
 	host.ProbeInterval = n.cfg.Machine.ProbeInterval
-	host.Abandon = func(name string) { n.rejoins.lost.abandon(n.clock.elapsed(), name) }
-	host.Apply, host.Forgotten = n.applyList, n.forgotten
+	host.Abandon = func(name string) { n.search.lost.abandon(n.Elapsed(), name) }
+	host.Apply, host.Forgotten = n.applyList, n.search.forgotten
 	if n.cfg.Delegate.LocalState != nil {
 		host.LocalState = func(join bool) []byte { return n.guestState(join, t.Pace().StateBytes) }
 		host.MergeState = n.mergeGuestState
@@ -89,44 +91,49 @@ func (n *Node) guestMessage(name, addr string, payload []byte) {
 	if !ok {
 		from = wire.Member{Addr: addr, State: wire.Alive}
 	}
-	_ = n.do(n.context, func(time.Duration) {
+	_ = n.do(n.Context, func(time.Duration) {
 		if n.cfg.Delegate.Message == nil {
-			n.counters.Unexpected.Add(1)
+			n.Counters.Unexpected.Add(1)
 			return
 		}
-		n.delivery.message(from, payload)
+		n.delivery.Message(from, payload)
 	})
 }
 
 // guestState returns the state of the user, or none if it exceeds maxBytes or
 // the Delegate is too slow.
 func (n *Node) guestState(join bool, maxBytes int) (own []byte) {
-	ctx, cancel := context.WithTimeout(n.context, n.cfg.StreamTimeout/stateShare)
+	ctx, cancel := context.WithTimeout(n.Context, n.cfg.StreamTimeout/stateShare)
 	defer cancel()
 	var state []byte
-	err := n.delivery.awaitStateCall(ctx, func(d *Delegate) { state = slices.Clone(d.LocalState(join)) })
+	err := n.delivery.AwaitStateCall(ctx, func(d *delivery.Callbacks) { state = slices.Clone(d.LocalState(join)) })
 	if err != nil || len(state) > maxBytes {
 		if err == nil {
-			n.counters.StatesOversized.Add(1)
+			n.Counters.StatesOversized.Add(1)
 			err = fmt.Errorf("swim: a state has %d bytes; use at most %d, or increase interop.Config.StateBytes", len(state), maxBytes)
 		}
-		n.log.warn("the state of the StateDelegate was not sent", "error", err)
+		n.Log.Warn("the state of the StateDelegate was not sent", "error", err)
 		return nil
 	}
-	n.counters.StatesSent.Add(1)
+	n.Counters.StatesSent.Add(1)
 	return state
 }
 
 func (n *Node) mergeGuestState(from string, state []byte, join bool) {
-	ctx, cancel := context.WithTimeout(n.context, n.cfg.StreamTimeout/stateShare)
+	ctx, cancel := context.WithTimeout(n.Context, n.cfg.StreamTimeout/stateShare)
 	defer cancel()
 	member, ok := n.directory.Member(from)
 	if !ok { // it has just joined, or its list does not tell its name
 		member = wire.Member{Name: from, State: wire.Alive}
 	}
-	if err := n.delivery.awaitStateCall(ctx, func(d *Delegate) { d.MergeState(&member, state, join) }); err != nil {
-		n.log.warn("the state of a member was not merged", "from", from, "error", err)
+	if err := n.delivery.AwaitStateCall(ctx, func(d *delivery.Callbacks) { d.MergeState(&member, state, join) }); err != nil {
+		n.Log.Warn("the state of a member was not merged", "from", from, "error", err)
 		return
 	}
-	n.counters.StatesMerged.Add(1)
+	n.Counters.StatesMerged.Add(1)
+}
+
+// applyList merges a member list that the transport has fetched by itself.
+func (n *Node) applyList(ctx context.Context, list *wire.Message, from string) error {
+	return n.input(ctx, func(now time.Duration) { n.machine.Receive(now, core.Path{Addr: from, Stream: true}, list) })
 }

@@ -24,7 +24,7 @@ const (
 
 // lostMembers has the failed members of a guest. Its Machine cannot keep them:
 // a restarted process begins with the lowest incarnation, and a tombstone would
-// keep it out. All times are those of clock.elapsed.
+// keep it out. All times are those of Env.Elapsed.
 type lostMembers struct {
 	mu    sync.Mutex
 	since map[string]time.Duration // when each live member appeared

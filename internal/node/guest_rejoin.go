@@ -7,7 +7,9 @@ import (
 	"time"
 
 	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/directory"
 	"github.com/swim-go/swim/internal/guest"
+	"github.com/swim-go/swim/internal/node/support"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/wire"
 )
@@ -43,67 +45,72 @@ const (
 	maxRecent = 4
 )
 
-// rejoins is the state of that rule.
-type rejoins struct {
+// search follows that rule.
+type search struct {
+	*support.Env
+	node      *Node
+	cfg       *Config
+	guest     guest.Transport
+	directory *directory.Directory
+
 	lost      lostMembers
-	searching bool        // the goroutine of search runs; the turn guards it
+	searching bool        // the goroutine of pingAll runs; the lock guards it
 	joining   atomic.Bool // there is one join at a time
 	joined    atomic.Bool // no round has followed the last one yet
 }
 
-func (n *Node) searchStep() time.Duration { return n.cfg.Machine.ReconnectInterval / searchSteps }
+func (s *search) step() time.Duration { return s.cfg.Machine.ReconnectInterval / searchSteps }
 
 // noteLost remembers a member that has failed, and forgets one that has
-// returned or left. The caller has the turn.
-func (n *Node) noteLost(e *core.Event) {
-	if n.layers.guest == nil || e.Kind != core.Changed || n.searchStep() <= 0 {
+// returned or left. The caller holds the lock.
+func (s *search) noteLost(e *core.Event) {
+	if e.Kind != core.Changed || s.step() <= 0 {
 		return
 	}
-	r := &n.rejoins
-	r.lost.note(n.clock.elapsed(), &e.Before, &e.After)
-	if e.After.State == wire.Failed && !r.searching {
-		r.searching = true
-		n.run(n.search)
+	s.lost.note(s.Elapsed(), &e.Before, &e.After)
+	if e.After.State == wire.Failed && !s.searching {
+		s.searching = true
+		s.Run(s.pingAll)
 	}
 }
 
-// search pings failed members until there is none, or this node has left.
-func (n *Node) search() {
-	r, step := &n.rejoins, n.searchStep()
+// pingAll pings failed members until there is none, or this node has left.
+func (s *search) pingAll() {
+	step := s.step()
 	var round int64
-	for i := n.random.IntN(roundSteps); sleep(between(n.random, step*3/4, step*5/4), n.closing); i++ {
-		now, ended := n.clock.elapsed(), true
-		_ = n.do(n.context, func(time.Duration) {
-			ended = n.hasLeft() || r.lost.expire(now-n.cfg.Timing.ForgetAfter)
-			r.searching = !ended
+	for i := s.Random.IntN(roundSteps); support.Sleep(support.Between(s.Random, step*3/4, step*5/4), s.Closing); i++ {
+		now, ended := s.Elapsed(), true
+		_ = s.node.do(s.Context, func(time.Duration) {
+			ended = s.node.hasLeft() || s.lost.expire(now-s.cfg.Timing.ForgetAfter)
+			s.searching = !ended
 		})
 		if ended {
 			return
 		}
-		back := r.lost.takeBack()
+		back := s.lost.takeBack()
 		switch {
-		case r.joining.Load():
-		case n.cfg.Machine.FewPackets:
-			if n.takesStep() {
-				n.welcomeForeign(back)
+		case s.joining.Load():
+		case s.cfg.Machine.FewPackets:
+			if s.takesStep() {
+				s.welcomeForeign(back)
 			}
 			// By the time of day, so that members take turns without a message.
 			last := round
 			round = time.Now().UnixNano() / int64(roundSteps*step)
-			if r.joined.Swap(false) || round != last && n.hasRound(round) {
-				count, _ := n.searchers()
-				if m, ok := r.lost.pickOne(now, count, n.random); ok {
-					n.pingOneLost(m, true)
+			if s.joined.Swap(false) || round != last && s.hasRound(round) {
+				count, _ := s.searchers()
+				if m, ok := s.lost.pickOne(now, count, s.Random); ok {
+					s.pingOneLost(m, true)
 				}
 			}
-		case r.joined.Swap(false): // there may be a third side
-			n.pingLost(r.lost.pick(now, 0, maxSearched, n.random), false)
-		case n.takesStep():
-			n.welcomeForeign(back)
+		case s.joined.Swap(false): // there may be a third side
+			s.pingLost(s.lost.pick(now, 0, maxSearched, s.Random), false)
+		case s.takesStep():
+			s.welcomeForeign(back)
 			if i%roundSteps == 0 {
-				n.pingLost(r.lost.pick(now, 0, maxSearched, n.random), true)
+				s.pingLost(s.lost.pick(now, 0, maxSearched, s.Random), true)
 			} else {
-				n.pingLost(r.lost.pick(now, now-recentSteps*step, maxRecent, n.random), false)
+				s.pingLost(s.lost.pick(now, now-recentSteps*step, maxRecent, s.Random), false)
 			}
 		}
 	}
@@ -111,40 +118,40 @@ func (n *Node) search() {
 
 // welcomeForeign helps members of the other protocol that have returned by
 // themselves. They do not look for those that they have lost meanwhile.
-func (n *Node) welcomeForeign(members []wire.Member) {
+func (s *search) welcomeForeign(members []wire.Member) {
 	for _, m := range members {
-		if n.layers.guest.Foreign(&m) {
-			n.welcome(m)
+		if s.guest.Foreign(&m) {
+			s.welcome(m)
 		}
 	}
 }
 
 // forgotten helps a member that does not list this node, although it should by
 // now. Its process has restarted before any member found it failed.
-func (n *Node) forgotten(by string) {
-	if m, ok := n.directory.Member(by); ok && n.rejoins.lost.renew(n.clock.elapsed(), by, n.cfg.Machine.ReconnectInterval) {
-		n.welcome(m)
+func (s *search) forgotten(by string) {
+	if m, ok := s.directory.Member(by); ok && s.lost.renew(s.Elapsed(), by, s.cfg.Machine.ReconnectInterval) {
+		s.welcome(m)
 	}
 }
 
 // welcome tells a live member of those that it does not list.
-func (n *Node) welcome(m wire.Member) {
-	n.runOnce(func() {
-		ctx, cancel := context.WithTimeout(n.context, rejoinStreams*n.cfg.StreamTimeout)
+func (s *search) welcome(m wire.Member) {
+	s.RunOnce(func() {
+		ctx, cancel := context.WithTimeout(s.Context, rejoinStreams*s.cfg.StreamTimeout)
 		defer cancel()
-		if err := n.layers.guest.Welcome(ctx, m); err != nil {
-			n.log.debug("reading the list of a member failed", "addr", m.Addr, "error", err)
+		if err := s.guest.Welcome(ctx, m); err != nil {
+			s.Log.Debug("reading the list of a member failed", "addr", m.Addr, "error", err)
 		}
 	}, nil)
 }
 
 // searchers returns the number of members that search, this node included, and
 // the place of this node among them.
-func (n *Node) searchers() (count, place int) {
-	count, members := 1, n.directory.List()
+func (s *search) searchers() (count, place int) {
+	count, members := 1, s.directory.List()
 	for i := range members {
-		if m := &members[i]; m.State == wire.Alive && m.Name != n.directory.Self() && !n.layers.guest.Foreign(m) {
-			if count++; m.Name < n.directory.Self() {
+		if m := &members[i]; m.State == wire.Alive && m.Name != s.directory.Self() && !s.guest.Foreign(m) {
+			if count++; m.Name < s.directory.Self() {
 				place++
 			}
 		}
@@ -153,36 +160,36 @@ func (n *Node) searchers() (count, place int) {
 }
 
 // takesStep reports whether this node is among the searchShare of a step.
-func (n *Node) takesStep() bool {
-	count, _ := n.searchers()
-	return n.random.IntN(count) < searchShare
+func (s *search) takesStep() bool {
+	count, _ := s.searchers()
+	return s.Random.IntN(count) < searchShare
 }
 
 // hasRound reports whether this node dials in a round. One node does for each
 // failed member, up to searchShare.
-func (n *Node) hasRound(round int64) bool {
-	count, place := n.searchers()
-	share := int64(min(n.rejoins.lost.count(), searchShare))
+func (s *search) hasRound(round int64) bool {
+	count, place := s.searchers()
+	share := int64(min(s.lost.count(), searchShare))
 	return (round*share+int64(place))%int64(count) < share
 }
 
 // pingLost pings failed members, and joins the first one that responds. With
 // stream, one of them gets a stream too, as a firewall may drop all packets.
-func (n *Node) pingLost(members []wire.Member, stream bool) {
+func (s *search) pingLost(members []wire.Member, stream bool) {
 	for _, m := range members {
-		n.pingOneLost(m, false)
+		s.pingOneLost(m, false)
 	}
 	if stream && len(members) > 0 {
-		n.pingOneLost(members[n.random.IntN(len(members))], true)
+		s.pingOneLost(members[s.Random.IntN(len(members))], true)
 	}
 }
 
-func (n *Node) pingOneLost(m wire.Member, stream bool) {
-	n.runOnce(func() {
-		ctx, cancel := context.WithTimeout(n.context, roundSteps*n.searchStep())
+func (s *search) pingOneLost(m wire.Member, stream bool) {
+	s.RunOnce(func() {
+		ctx, cancel := context.WithTimeout(s.Context, roundSteps*s.step())
 		defer cancel()
-		if n.layers.guest.Responds(ctx, m, stream) {
-			n.rejoin(m)
+		if s.guest.Responds(ctx, m, stream) {
+			s.rejoin(m)
 		}
 	}, nil)
 }
@@ -192,54 +199,48 @@ func (n *Node) pingOneLost(m wire.Member, stream bool) {
 // A member that knows others refutes that by itself, often in the same packet as
 // the response. It needs no exchange then, and one could do harm: the user of a
 // member that leaves meanwhile may take its state for that of one that stays.
-func (n *Node) rejoin(m wire.Member) {
-	r := &n.rejoins
-	if r.lost.paused(n.clock.elapsed(), m.Name) || !r.joining.CompareAndSwap(false, true) {
+func (s *search) rejoin(m wire.Member) {
+	if s.lost.paused(s.Elapsed(), m.Name) || !s.joining.CompareAndSwap(false, true) {
 		return
 	}
-	n.runOnce(func() {
-		defer r.joining.Store(false)
-		if !sleep(n.cfg.Machine.ProbeTimeout, n.closing) || !n.needsJoin(&m) || n.takesPart(n.context) != nil {
+	s.RunOnce(func() {
+		defer s.joining.Store(false)
+		if !support.Sleep(s.cfg.Machine.ProbeTimeout, s.Closing) || !s.needsJoin(&m) || s.node.takesPart(s.Context) != nil {
 			return
 		}
-		ctx, cancel := context.WithTimeout(n.context, rejoinStreams*n.cfg.StreamTimeout)
+		ctx, cancel := context.WithTimeout(s.Context, rejoinStreams*s.cfg.StreamTimeout)
 		defer cancel()
-		n.endRejoin(&m, n.layers.guest.Rejoin(ctx, m))
+		s.endRejoin(&m, s.guest.Rejoin(ctx, m))
 	}, nil)
-}
-
-// applyList merges a member list that the transport has fetched by itself.
-func (n *Node) applyList(ctx context.Context, list *wire.Message, from string) error {
-	return n.input(ctx, func(now time.Duration) { n.machine.Receive(now, core.Path{Addr: from, Stream: true}, list) })
 }
 
 // rejoinStreams is the maximum number of exchanges in such a join.
 const rejoinStreams = 3
 
 // needsJoin reports whether a member has not returned by itself.
-func (n *Node) needsJoin(m *wire.Member) bool {
-	now, known := n.directory.Member(m.Name)
+func (s *search) needsJoin(m *wire.Member) bool {
+	now, known := s.directory.Member(m.Name)
 	if !known {
-		return n.rejoins.lost.has(m.Name)
+		return s.lost.has(m.Name)
 	}
 	return now.Addr == m.Addr && (now.Incarnation <= m.Incarnation && now.State != wire.Alive || !protocol.Live(now.State))
 }
 
 // endRejoin delays the next join of a member, in case this one does not bring it
 // back.
-func (n *Node) endRejoin(m *wire.Member, err error) {
-	r, now, step := &n.rejoins, n.clock.elapsed(), n.searchStep()
+func (s *search) endRejoin(m *wire.Member, err error) {
+	now, step := s.Elapsed(), s.step()
 	if refusal, ok := errors.AsType[*guest.Refusal](err); ok {
 		refusal.Members[m.Name] = true
-		r.lost.backOff(now, refusal.Members, refusedSteps*step, maxRefusedSteps*step)
-		n.log.info("a failed member responds, but stays apart", "member", m.Name, "addr", m.Addr, "reason", err)
+		s.lost.backOff(now, refusal.Members, refusedSteps*step, maxRefusedSteps*step)
+		s.Log.Info("a failed member responds, but stays apart", "member", m.Name, "addr", m.Addr, "reason", err)
 		return
 	}
-	r.lost.backOff(now, map[string]bool{m.Name: true}, roundSteps*step, maxRetrySteps*step)
+	s.lost.backOff(now, map[string]bool{m.Name: true}, roundSteps*step, maxRetrySteps*step)
 	if err != nil {
-		n.log.debug("joining a failed member failed", "addr", m.Addr, "error", err)
+		s.Log.Debug("joining a failed member failed", "addr", m.Addr, "error", err)
 		return
 	}
-	r.joined.Store(true)
-	n.log.info("joined a member that responds again", "member", m.Name, "addr", m.Addr)
+	s.joined.Store(true)
+	s.Log.Info("joined a member that responds again", "member", m.Name, "addr", m.Addr)
 }

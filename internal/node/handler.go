@@ -4,43 +4,31 @@ import (
 	"context"
 	"time"
 
+	"github.com/swim-go/swim/internal/node/cause"
+	"github.com/swim-go/swim/internal/node/port"
+	"github.com/swim-go/swim/internal/node/support"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/wire"
 )
 
-// A Node is the handler of its port. These methods are the way from the
-// goroutines of the port to the one that has the turn.
+// portHandler is a node as its port sees it. Here packets and streams enter:
+// these methods are the way from the goroutines of the port to the Machines.
+type portHandler struct{ *Node }
 
-// admitPacket reports whether a packet passes Config.Merge and Config.Admit.
-func (n *Node) admitPacket(in *inbound, now time.Duration) bool {
-	if !n.admission.limitPacket(in, now) {
-		return false
-	}
-	n.logMisnamed(in)
-	return true
+// AdmitPacket reports whether a packet passes Config.Merge and Config.Admit.
+func (n portHandler) AdmitPacket(in *port.Inbound, now time.Duration) bool {
+	return n.admission.limitPacket(in, now)
 }
 
-// logMisnamed logs a message in another's name, which the Machine will drop. The
-// port has logged those without a verified name.
-func (n *Node) logMisnamed(in *inbound) {
-	if in.from.Allows(in.msg.Sender.Name) || in.from.Identity == unidentified {
-		return
-	}
-	n.port.noteRefusal(n.port.sourceOf(&in.from, in.from.Addr), otherCertificate)
-	if n.warnings.Allow(n.clock.elapsed(), "") {
-		n.log.warn("a node has the certificate of another one", "from", in.from.Addr, "error", misnamed(in))
-	}
-}
-
-// takePacket processes a packet at once, or queues it for the loop.
-func (n *Node) takePacket(in *inbound) bool {
+// TakePacket processes a packet at once, or queues it for the loop.
+func (n portHandler) TakePacket(in *port.Inbound) bool {
 	if n.receiveNow(in) {
 		return true
 	}
 	select {
 	case n.inbox <- in:
 		return true
-	case <-n.closing:
+	case <-n.Closing:
 		return false
 	}
 }
@@ -49,14 +37,14 @@ func (n *Node) takePacket(in *inbound) bool {
 // waits. Most packets are pings and acks, and to wake another goroutine costs
 // more than to process them. It returns false if the packet has to go through
 // the inbox.
-func (n *Node) receiveNow(in *inbound) bool {
-	if len(n.inbox) > 0 || !n.turn.TryLock() { // earlier packets come first
+func (n portHandler) receiveNow(in *port.Inbound) bool {
+	if len(n.inbox) > 0 || !n.lock.TryLock() { // earlier packets come first
 		return false
 	}
-	defer n.turn.Unlock()
+	defer n.lock.Unlock()
 	returned := false
-	defer onGoexit(&returned, func() { n.stop(errLoopEnded) }) // in the middle of an input
-	if n.context.Err() == nil {
+	defer support.OnGoexit(&returned, func() { n.stop(errLoopEnded) }) // in the middle of an input
+	if n.Context.Err() == nil {
 		n.receive(in)
 		n.arm()
 	}
@@ -64,58 +52,57 @@ func (n *Node) receiveNow(in *inbound) bool {
 	return true
 }
 
-// submit gives a message from a stream to the loop and returns the response, or
-// nil if there is none. The caller holds a coding place, for refuseMerge.
-func (n *Node) submit(ctx context.Context, in *inbound) (*wire.Message, error) {
-	n.logMisnamed(in)
-	if err := n.admission.vetSender(&in.msg); err != nil {
+// Submit gives a message from a stream to the loop and returns the response, or
+// nil if there is none. The caller holds a coding slot, for refuseMerge.
+func (n portHandler) Submit(ctx context.Context, in *port.Inbound) (*wire.Message, error) {
+	if err := n.admission.vetSender(&in.Msg); err != nil {
 		return nil, err
 	}
-	n.admission.vet(&in.msg)
-	if refusal := n.admission.refuseMerge(ctx, &in.msg); refusal != nil {
+	n.admission.vet(&in.Msg)
+	if refusal := n.admission.refuseMerge(ctx, &in.Msg); refusal != nil {
 		return refusal, nil
 	}
 	select {
 	case n.inbox <- in:
-	case <-n.closing:
-		return nil, ErrClosed
+	case <-n.Closing:
+		return nil, cause.ErrClosed
 	}
 	select {
-	case response := <-in.reply:
+	case response := <-in.Reply:
 		return response, nil
-	case <-n.closing:
-		return nil, ErrClosed
+	case <-n.Closing:
+		return nil, cause.ErrClosed
 	}
 }
 
-// unanswered returns why the Machines have not responded to a request, or nil
+// Unanswered returns why the Machines have not responded to a request, or nil
 // if that is not known.
-func (n *Node) unanswered(request *wire.Message) error {
+func (n portHandler) Unanswered(request *wire.Message) error {
 	switch {
 	case request.Sender.Name == n.directory.Self():
-		return errNamesake
+		return cause.ErrNamesake
 	case request.Kind == protocol.User && n.busy(request.Sender.Name):
-		return errSlowDelegate
+		return cause.ErrSlowDelegate
 	case request.Kind == protocol.Watch:
-		return errWatch
+		return cause.ErrWatch
 	case request.Kind == protocol.UserState && n.cfg.Machine.MaxStateBytes == 0:
-		return errStateless
+		return cause.ErrStateless
 	}
 	return nil
 }
 
-// fillState completes a response with the state of the StateDelegate.
-func (n *Node) fillState(ctx context.Context, response *wire.Message) error {
+// FillState completes a response with the state of the StateDelegate.
+func (n portHandler) FillState(ctx context.Context, response *wire.Message) error {
 	return n.states.fill(ctx, response)
 }
 
-// accepted tells the loop that a host has accepted the stream of a ping.
-func (n *Node) accepted(seq uint32) { n.failed(failure{seq: seq, accepted: true}) }
-
-// failed tells the loop of a failure.
-func (n *Node) failed(f failure) {
+// Failed tells the loop of a failure.
+func (n portHandler) Failed(f port.Failure) {
 	select {
 	case n.failures <- f:
-	case <-n.closing:
+	case <-n.Closing:
 	}
 }
+
+// Stop stops the node.
+func (n portHandler) Stop(err error) { n.stop(err) }

@@ -8,6 +8,9 @@ import (
 	"time"
 
 	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/node/cause"
+	"github.com/swim-go/swim/internal/node/port"
+	"github.com/swim-go/swim/internal/node/support"
 	"github.com/swim-go/swim/internal/protocol"
 )
 
@@ -15,7 +18,7 @@ import (
 // message in, if it was one. Changes come before packets: if a member can
 // conclude from our response that we know of its departure, our own user has to
 // see it too.
-func (n *Node) flush(in *inbound) {
+func (n *Node) flush(in *port.Inbound) {
 	if !n.hadContact.Load() && n.machine.HadContact() {
 		n.hadContact.Store(true)
 	}
@@ -34,20 +37,20 @@ func (n *Node) flush(in *inbound) {
 const burst = 4
 
 // transmit passes on packets. Responses over a stream are for the message in.
-func (n *Node) transmit(packets []core.Packet, in *inbound) {
+func (n *Node) transmit(packets []core.Packet, in *port.Inbound) {
 	for i := range packets {
 		switch p := &packets[i]; {
 		case p.Stream && p.Reply:
-			n.port.reply(p, in)
+			n.port.Reply(p, in)
 		case p.Stream && p.Msg.Kind == protocol.User:
 			if w, waits := n.waiters[p.Msg.Seq]; waits {
-				n.port.post(w.ctx, p.To, p.Msg)
+				n.port.Post(w.ctx, p.To, p.Msg)
 			}
 		case p.Stream:
 			w := n.waiters[p.Msg.Seq]
-			n.port.dial(w.ctx, w.dialTime, p)
+			n.port.Dial(w.ctx, w.dialTime, p)
 		default:
-			n.sendPacket(p, i < burst, in != nil && in.unknown)
+			n.sendPacket(p, i < burst, in != nil && in.Unknown)
 		}
 	}
 }
@@ -55,13 +58,13 @@ func (n *Node) transmit(packets []core.Packet, in *inbound) {
 // send sends a packet as it is. If a request is not sent, the Machine is told
 // later, since its outputs are still being passed on.
 func (n *Node) send(p *core.Packet, direct, unknown bool) {
-	m, err := p.Msg, n.port.send(p, direct, unknown)
+	m, err := p.Msg, n.port.Send(p, direct, unknown)
 	if err == nil || !protocol.AwaitsResponse(m.Kind, m.Seq) {
 		return
 	}
-	if !errors.Is(err, errDropped) {
+	if !errors.Is(err, cause.ErrDropped) {
 		select {
-		case n.failures <- failure{seq: m.Seq, kind: m.Kind, err: err}:
+		case n.failures <- port.Failure{Seq: m.Seq, Kind: m.Kind, Err: err}:
 			return
 		default:
 		}
@@ -70,25 +73,27 @@ func (n *Node) send(p *core.Packet, direct, unknown bool) {
 }
 
 // publish passes on an event that is not a change of a member.
-func (n *Node) publish(e *core.Event, in *inbound) {
+func (n *Node) publish(e *core.Event, in *port.Inbound) {
 	switch e.Kind {
 	case core.Changed, core.RowChanged:
-		n.noteLost(e)
+		if n.search != nil {
+			n.search.noteLost(e)
+		}
 		if !e.Private {
 			n.broadcasts.MemberChanged(n.now(), &e.Before, &e.After)
 			if n.watches.enabled {
 				n.watches.MemberChanged(n.now(), &e.Before, &e.After)
 				if !protocol.Live(e.After.State) {
-					n.port.dismissWatcher(e.After.Name)
+					n.port.DismissWatcher(e.After.Name)
 				}
 			}
 		}
 	case core.Synced:
 		n.joined(e)
 	case core.Unanswered:
-		err := cmp.Or(n.waiters[e.Seq].problem, errUnanswered)
+		err := cmp.Or(n.waiters[e.Seq].problem, cause.ErrUnanswered)
 		if e.By != "" {
-			err = errNamesake
+			err = cause.ErrNamesake
 		}
 		n.waiters.answer(e.Seq, answer{err: err})
 	case core.Refused:
@@ -98,24 +103,24 @@ func (n *Node) publish(e *core.Event, in *inbound) {
 	case core.Acknowledged:
 		n.waiters.answer(e.Seq, answer{by: e.By, took: e.Took})
 	case core.Knocked:
-		if w, waits := n.waiters[e.Seq]; waits && w.ctx == nil { // any node can cause it, so it ends no other request
-			n.waiters.answer(e.Seq, answer{by: strings.Clone(in.msg.Sender.Name)})
+		if n.waiters[e.Seq].knocked != nil { // any node can cause it, so it ends no other request
+			n.waiters.answer(e.Seq, answer{by: strings.Clone(in.Msg.Sender.Name)})
 		}
 	case core.NotTaken:
-		n.waiters.answer(e.Seq, answer{err: fmt.Errorf("%w: %q", ErrNoDelegate, e.By)})
+		n.waiters.answer(e.Seq, answer{err: fmt.Errorf("%w: %q", cause.ErrNoDelegate, e.By)})
 	case core.Undelivered:
-		n.waiters.answer(e.Seq, answer{err: ErrUnconfirmed, problem: n.waiters[e.Seq].problem})
+		n.waiters.answer(e.Seq, answer{err: cause.ErrUnconfirmed, problem: n.waiters[e.Seq].problem})
 	case core.StateDue:
 		n.states.begin(e.After, false)
 	case core.AddressChecked:
 		n.addressChecked(e)
 	case core.Conflicted:
-		n.log.warn("another process uses this node's name", "name", e.After.Name, "addr", e.After.Addr)
+		n.Log.Warn("another process uses this node's name", "name", e.After.Name, "addr", e.After.Addr)
 	default:
 		n.logEvent(e)
 	}
 	if n.delivery != nil {
-		n.delivery.publish(e)
+		n.delivery.Publish(e)
 	}
 }
 
@@ -123,30 +128,30 @@ func (n *Node) publish(e *core.Event, in *inbound) {
 func (n *Node) logEvent(e *core.Event) {
 	switch e.Kind {
 	case core.Isolated:
-		n.log.warn("isolated: no packets from other members", "members", e.Count,
+		n.Log.Warn("isolated: no packets from other members", "members", e.Count,
 			"remedy", "none of them answers; check the network in both directions")
 	case core.Reconnected:
-		n.log.info("reconnected: packets from other members arrive again")
+		n.Log.Info("reconnected: packets from other members arrive again")
 	case core.DeclaredFailed:
-		if n.warnings.Allow(n.clock.elapsed(), "") {
+		if n.MayWarn() {
 			by := []any{"by", e.By}
 			if e.By == "" { // it was gossip
 				by = nil
 			}
-			n.log.warn("other members declared this node failed: what it knows may be stale", by...)
+			n.Log.Warn("other members declared this node failed: what it knows may be stale", by...)
 		}
 	case core.PacketsBlocked:
-		n.log.warn("no packets arrive, but members respond over streams",
+		n.Log.Warn("no packets arrive, but members respond over streams",
 			"remedy", "let firewalls pass UDP as well as TCP to the port of each node")
 	case core.StreamsBlocked:
-		if n.warnings.Allow(n.clock.elapsed(), "") {
-			n.log.warn("a member responds to packets, but not over streams", "member", e.After.Name, "addr", e.After.Addr,
+		if n.MayWarn() {
+			n.Log.Warn("a member responds to packets, but not over streams", "member", e.After.Name, "addr", e.After.Addr,
 				"remedy", "let firewalls pass TCP as well as UDP to the port of each node")
 		}
 	case core.Dismissed:
 		n.logDismissal(e)
 	case core.Barred:
-		n.log.warn("declared failed again: return delayed", "delay", time.Duration(e.Count)*time.Second)
+		n.Log.Warn("declared failed again: return delayed", "delay", time.Duration(e.Count)*time.Second)
 	}
 }
 
@@ -155,21 +160,21 @@ func (n *Node) logEvent(e *core.Event) {
 func (n *Node) rejected(e *core.Event) {
 	switch e.By {
 	case "":
-		n.port.noteRefusal(e.After.Addr, "Refused")
+		n.port.NoteRefusal(e.After.Addr, "Refused")
 	case n.directory.Self():
-		n.waiters.answer(e.Seq, answer{err: refusal{n.cfg.Errors.Refused(e.By, e.Text)}})
+		n.waiters.answer(e.Seq, answer{err: n.cfg.Errors.refusal(e.By, e.Text)})
 		return
 	}
-	if e.Seq == 0 && !n.warnings.Allow(n.clock.elapsed(), "") {
+	if e.Seq == 0 && !n.MayWarn() {
 		return // packets from anywhere can cause it, and must not fill a log
 	}
-	reason := printable(e.Text)
+	reason := support.Printable(e.Text)
 	if e.By == "" {
-		n.log.warn("rejected a node", "name", e.After.Name, "addr", printable(e.After.Addr), "reason", reason)
+		n.Log.Warn("rejected a node", "name", e.After.Name, "addr", support.Printable(e.After.Addr), "reason", reason)
 		return
 	}
-	n.log.warn("rejected by a member", "member", e.By, "reason", reason)
+	n.Log.Warn("rejected by a member", "member", e.By, "reason", reason)
 	if e.Seq != 0 {
-		n.waiters.answer(e.Seq, answer{err: refusal{n.cfg.Errors.Refused(e.By, reason)}})
+		n.waiters.answer(e.Seq, answer{err: n.cfg.Errors.refusal(e.By, reason)})
 	}
 }

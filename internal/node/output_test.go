@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/node/cause"
+	"github.com/swim-go/swim/internal/node/port"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/wire"
@@ -19,7 +21,7 @@ import (
 var errNoRoute = errors.New("no route")
 
 // unrouted is a transport that fails each write at once.
-type unrouted struct{ Transport }
+type unrouted struct{ port.Transport }
 
 func (unrouted) Prompt() bool                     { return true }
 func (unrouted) WritePacket([]byte, string) error { return errNoRoute }
@@ -33,10 +35,10 @@ func TestUnsentRequestsAreReported(t *testing.T) {
 	for name, test := range map[string]struct {
 		msg      wire.Message
 		full     bool // the queue of failures
-		failures []failure
+		failures []port.Failure
 		dropped  []uint32
 	}{
-		"refused":             {msg: ping, failures: []failure{{seq: 7, kind: protocol.Ping, err: errNoRoute}}},
+		"refused":             {msg: ping, failures: []port.Failure{{Seq: 7, Kind: protocol.Ping, Err: errNoRoute}}},
 		"refused, queue full": {msg: ping, full: true, dropped: []uint32{7}},
 		"dropped":             {msg: oversized, dropped: []uint32{7}},
 		"no request":          {msg: wire.Message{Kind: protocol.Ack, Seq: 7}},
@@ -46,12 +48,12 @@ func TestUnsentRequestsAreReported(t *testing.T) {
 				n := startNode(t, "a", unrouted{listenAlone(t)})
 				err := n.do(t.Context(), func(time.Duration) { // meanwhile the loop takes no failure
 					for test.full && len(n.failures) < maxFailures {
-						n.failures <- failure{}
+						n.failures <- port.Failure{}
 					}
 					n.transmit([]core.Packet{{To: "b", Msg: &test.msg}}, nil)
-					var failures []failure
+					var failures []port.Failure
 					for len(n.failures) > 0 {
-						if f := <-n.failures; f.seq != 0 {
+						if f := <-n.failures; f.Seq != 0 {
 							failures = append(failures, f)
 						}
 					}
@@ -68,6 +70,10 @@ func TestUnsentRequestsAreReported(t *testing.T) {
 }
 
 func TestCauseOfFailure(t *testing.T) {
+	rejected := func(err error) error {
+		number, _ := cause.Number(err)
+		return cause.FromNumber(number)
+	}
 	for _, test := range []struct {
 		stream bool
 		err    error
@@ -76,19 +82,19 @@ func TestCauseOfFailure(t *testing.T) {
 		{false, errNoRoute, core.Unrouted},
 		{false, syscall.ECONNREFUSED, core.Unrouted},
 		{true, syscall.ECONNREFUSED, core.PortClosed},
-		{true, errBusy, core.Crowded},
-		{true, peerRejection{findCause(errRate)}, core.Crowded},
-		{true, peerRejection{findCause(errCrowded)}, core.Crowded},
+		{true, cause.ErrBusy, core.Crowded},
+		{true, rejected(cause.ErrRate), core.Crowded},
+		{true, rejected(cause.ErrCrowded), core.Crowded},
 		{true, syscall.EMFILE, core.Crowded},
 		{true, syscall.EADDRNOTAVAIL, core.Crowded},
 		{true, syscall.EADDRINUSE, core.Crowded},
 		{true, syscall.ECONNRESET, core.Dropped},
-		{true, errRejected, core.Dropped},
-		{true, errUnanswered, core.GivenUp},
-		{true, dialError{context.DeadlineExceeded}, core.GivenUp},
+		{true, cause.ErrRejected, core.Dropped},
+		{true, cause.ErrUnanswered, core.GivenUp},
+		{true, cause.DialError{Err: context.DeadlineExceeded}, core.GivenUp},
 	} {
-		f := failure{stream: test.stream, err: fmt.Errorf("wrapped: %w", test.err)}
-		if got := f.cause(); got != test.want {
+		f := port.Failure{Stream: test.stream, Err: fmt.Errorf("wrapped: %w", test.err)}
+		if got := reasonOf(f); got != test.want {
 			t.Errorf("stream %v, %v: cause %v, want %v", test.stream, test.err, got, test.want)
 		}
 	}

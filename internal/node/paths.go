@@ -26,7 +26,7 @@ func (n *Node) sendPacket(p *core.Packet, direct, unknown bool) {
 	parts := n.paths.Packets()
 	for i := range parts {
 		if part := &parts[i]; part.Stream {
-			n.port.dial(n.context, 0, part)
+			n.port.Dial(n.Context, 0, part)
 		} else {
 			n.send(part, false, false) // the writer does it, since there are many
 		}
@@ -42,7 +42,7 @@ func (n *Node) checkPaths(now time.Duration) {
 	path, narrow := n.paths.Tick(now)
 	n.sendPathPings(true)
 	if narrow {
-		n.log.warn("long packets to a member are lost: sending short ones", "member", path.Name, "addr", path.Addr, "bytes", n.cfg.PacketBytes,
+		n.Log.Warn("long packets to a member are lost: sending short ones", "member", path.Name, "addr", path.Addr, "bytes", n.cfg.PacketBytes,
 			"remedy", "lower Limits.PacketBytes on all nodes to the MTU of the path minus 48, such as 1232 for an MTU of 1280")
 		n.broadcasts.Repeat(now, path.Since)
 		n.flushBroadcasts(nil)
@@ -53,6 +53,6 @@ func (n *Node) checkPaths(now time.Duration) {
 func (n *Node) sendPathPings(direct bool) {
 	pings := n.paths.Packets()
 	for i := range pings {
-		_ = n.port.send(&pings[i], direct, false) // the port counts errors
+		_ = n.port.Send(&pings[i], direct, false) // the port counts errors
 	}
 }

@@ -2,9 +2,9 @@ package node
 
 import (
 	"strings"
-	"unicode"
 	"unicode/utf8"
 
+	"github.com/swim-go/swim/internal/node/support"
 	"github.com/swim-go/swim/internal/protocol"
 )
 
@@ -25,7 +25,7 @@ func Reason(err error) string {
 	if len(reasons) == 0 {
 		return "no reason given"
 	}
-	text := printable(strings.Join(reasons, "; "))
+	text := support.Printable(strings.Join(reasons, "; "))
 	if len(text) <= protocol.MaxReasonBytes {
 		return text
 	}
@@ -34,14 +34,4 @@ func Reason(err error) string {
 		end--
 	}
 	return text[:end]
-}
-
-// printable replaces characters that could forge or break a line of a log.
-func printable(s string) string {
-	return strings.Map(func(r rune) rune {
-		if unicode.IsPrint(r) {
-			return r
-		}
-		return utf8.RuneError
-	}, s)
 }

@@ -2,12 +2,14 @@ package node
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"strings"
 	"time"
 
 	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/node/cause"
+	"github.com/swim-go/swim/internal/node/seek"
+	"github.com/swim-go/swim/internal/node/support"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/wire"
 )
@@ -16,22 +18,20 @@ import (
 // in its snapshot. A join would merge the two clusters for good. So the node
 // first asks for the name there, with a request that changes no member list.
 
-var errReused = errors.New("the address is from the snapshot, and has another member now")
-
-// recognize returns nil if a member of the snapshot runs at a remembered address.
+// Recognize returns nil if a member of the snapshot runs at a remembered address.
 // Any of them will do: the pods of a cluster may restart with each other's
 // addresses.
-func (n *Node) recognize(ctx context.Context, s seed, dialTime time.Duration) error {
-	if s.member == "" {
+func (n seeking) Recognize(ctx context.Context, addr, member string, dialTime time.Duration) error {
+	if member == "" {
 		return nil
 	}
 	if n.cfg.rules.namelessResponses { // but only its target responds to a ping
-		_, err := n.port.ask(ctx, dialTime, s.addr, &wire.Message{Kind: protocol.Ping, Sender: n.directory.Sender(), Target: s.member})
+		_, err := n.port.Ask(ctx, dialTime, addr, &wire.Message{Kind: protocol.Ping, Sender: n.directory.Sender(), Target: member})
 		return err
 	}
-	name, err := n.nameAt(ctx, s.addr, dialTime)
-	if err == nil && name != s.member && !n.snapshot.has(name) {
-		return fmt.Errorf("%w: %q instead of %q; add it to the seeds if it is of this cluster", errReused, name, s.member)
+	name, err := n.nameAt(ctx, addr, dialTime)
+	if err == nil && name != member && !n.snapshot.Has(name) {
+		return fmt.Errorf("%w: %q instead of %q; add it to the seeds if it is of this cluster", cause.ErrReused, name, member)
 	}
 	return err
 }
@@ -41,14 +41,14 @@ func (n *Node) recognize(ctx context.Context, s seed, dialTime time.Duration) er
 func (n *Node) nameAt(ctx context.Context, addr string, dialTime time.Duration) (string, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	answers, streaming, problem := make(chan answer, knocks+1), n.layers.streams != nil, errUnanswered
-	timer := newStoppedTimer()
+	answers, streaming, problem := make(chan answer, seek.Knocks+1), n.layers.Streams != nil, cause.ErrUnanswered
+	timer := support.NewStoppedTimer()
 	defer timer.Stop()
 	ask := func() {
-		a := answer{err: errNotReturned}
+		a := answer{err: support.ErrNotReturned}
 		defer func() { answers <- a }()
 		request := &wire.Message{Kind: protocol.Compare, Sender: n.directory.Sender(), Payload: core.KnockDigests}
-		response, err := n.port.ask(ctx, dialTime, addr, request)
+		response, err := n.port.Ask(ctx, dialTime, addr, request)
 		if a.err = err; err == nil {
 			a.by = strings.Clone(response.Sender.Name)
 		}
@@ -56,20 +56,20 @@ func (n *Node) nameAt(ctx context.Context, addr string, dialTime time.Duration) 
 	if streaming {
 		// The loop starts it: the caller may be no goroutine of the node, and
 		// must not add one while Close waits for the last.
-		if err := n.do(ctx, func(time.Duration) { n.runOnce(ask, nil) }); err != nil {
+		if err := n.do(ctx, func(time.Duration) { n.RunOnce(ask, nil) }); err != nil {
 			return "", err
 		}
 	}
-	for round := 0; round <= knocks || streaming; round++ {
-		if round < knocks && (round > 0 || !streaming) {
-			if err := n.knock(ctx, addr, answers); err != nil {
+	for round := 0; round <= seek.Knocks || streaming; round++ {
+		if round < seek.Knocks && (round > 0 || !streaming) {
+			if err := n.knock(ctx, addr, func(a answer) { answers <- a }); err != nil {
 				return "", err
 			}
 		}
-		timer.Reset(max(knockInterval, n.cfg.Machine.ProbeTimeout))
+		timer.Reset(max(seek.KnockInterval, n.cfg.Machine.ProbeTimeout))
 		select {
 		case a := <-answers:
-			if a.err == nil || !isBlocked(a.err) || dialTime > 0 || Mismatch(a.err) != "" {
+			if a.err == nil || !cause.IsBlocked(a.err) || dialTime > 0 || cause.Mismatch(a.err) != "" {
 				return a.by, a.err
 			}
 			streaming, problem = false, a.err
@@ -82,12 +82,12 @@ func (n *Node) nameAt(ctx context.Context, addr string, dialTime time.Duration) 
 }
 
 // knock asks whether a node runs at addr. The answer has its name.
-func (n *Node) knock(ctx context.Context, addr string, responded chan<- answer) error {
+func (n *Node) knock(ctx context.Context, addr string, responded func(answer)) error {
 	return n.input(ctx, func(now time.Duration) {
 		seq := n.machine.Knock(now, addr)
-		n.waiters.add(seq, waiter{ended: responded})
-		time.AfterFunc(knocks*max(knockInterval, n.cfg.Machine.ProbeTimeout), func() {
-			_ = n.do(n.context, func(time.Duration) { n.waiters.remove(seq) })
+		n.waiters.add(seq, waiter{knocked: responded})
+		time.AfterFunc(seek.Knocks*max(seek.KnockInterval, n.cfg.Machine.ProbeTimeout), func() {
+			_ = n.do(n.Context, func(time.Duration) { n.waiters.remove(seq) })
 		})
 	})
 }

@@ -4,12 +4,10 @@ import (
 	"context"
 	"fmt"
 	"sync"
-)
 
-// maxUnconfirmed is the maximum number of messages to one member that wait for a
-// confirmation. Further calls of Send wait until one of them has ended, so that a
-// member that does not respond fills no queue that others need.
-const maxUnconfirmed = 64
+	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/node/cause"
+)
 
 // sendLimits limits the unconfirmed messages to each member.
 type sendLimits struct {
@@ -17,20 +15,20 @@ type sendLimits struct {
 	byName map[string]*sendLimit
 }
 
-// sendLimit has the places for the messages to one member.
+// sendLimit has the slots for the messages to one member.
 type sendLimit struct {
-	places chan struct{}
-	calls  int // that have or want a place
+	slots chan struct{}
+	calls int // that have or want a slot
 }
 
 func newSendLimits() *sendLimits { return &sendLimits{byName: make(map[string]*sendLimit)} }
 
-// enter waits for a place, and returns a function that frees it.
+// enter waits for a slot, and returns a function that frees it.
 func (l *sendLimits) enter(ctx context.Context, name string, closing <-chan struct{}) (leave func(), err error) {
 	l.mu.Lock()
 	own := l.byName[name]
 	if own == nil {
-		own = &sendLimit{places: make(chan struct{}, maxUnconfirmed)}
+		own = &sendLimit{slots: make(chan struct{}, core.MaxUnconfirmed)}
 		l.byName[name] = own
 	}
 	own.calls++
@@ -43,12 +41,12 @@ func (l *sendLimits) enter(ctx context.Context, name string, closing <-chan stru
 		}
 	}
 	select {
-	case own.places <- struct{}{}:
-		return func() { <-own.places; end() }, nil
+	case own.slots <- struct{}{}:
+		return func() { <-own.slots; end() }, nil
 	case <-ctx.Done():
-		err = fmt.Errorf("swim: nothing was sent, because %d messages to %q wait for a confirmation: %w", maxUnconfirmed, name, ctx.Err())
+		err = fmt.Errorf("swim: nothing was sent, because %d messages to %q wait for a confirmation: %w", core.MaxUnconfirmed, name, ctx.Err())
 	case <-closing:
-		err = ErrClosed
+		err = cause.ErrClosed
 	}
 	end()
 	return nil, err

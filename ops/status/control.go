@@ -11,7 +11,7 @@ import (
 
 	"github.com/swim-go/swim"
 	"github.com/swim-go/swim/internal/control"
-	"github.com/swim-go/swim/internal/node"
+	"github.com/swim-go/swim/internal/node/seek"
 	"github.com/swim-go/swim/query"
 	"github.com/swim-go/swim/tags"
 )
@@ -37,7 +37,7 @@ func (s *Status) Control() http.Handler {
 // join blames the request if none of its seeds is an address. It tries them
 // first, since another transport may have another notation.
 func (s *Status) join(ctx context.Context, r *control.Join) (none struct{}, err error) {
-	valid := func(seed string) bool { return node.CheckSeed(seed) == nil }
+	valid := func(seed string) bool { return seek.CheckSeed(seed) == nil }
 	if err = s.node.Join(ctx, r.Seeds...); errors.Is(err, swim.ErrNotJoined) &&
 		valid(s.node.Local().Addr) && !slices.ContainsFunc(r.Seeds, valid) {
 		err = &control.Error{Status: http.StatusBadRequest, Err: err}

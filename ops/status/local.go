@@ -13,6 +13,8 @@ import (
 
 	"github.com/swim-go/swim"
 	"github.com/swim-go/swim/internal/node"
+	"github.com/swim-go/swim/internal/node/cause"
+	"github.com/swim-go/swim/internal/node/snapshot"
 )
 
 // Some faults show only at the member that has them. It checks them for each
@@ -86,7 +88,7 @@ func (s *Status) checkLocal(ctx context.Context, thorough bool) (facts localFact
 	return facts
 }
 
-func snapshotFindings(name string, state node.SnapshotState) []Finding {
+func snapshotFindings(name string, state snapshot.State) []Finding {
 	switch {
 	case state.Err != nil:
 		return []Finding{{
@@ -224,17 +226,17 @@ func (s *Status) noteAlone(ctx context.Context, r *Report) {
 // repeats it, so a node that is still alone then may be meant to be.
 const failedJoinTime = 10 * time.Second
 
-// joinRemedies are those for a node that cannot join, by its node.Mismatch.
+// joinRemedies are those for a node that cannot join, by its cause.Mismatch.
 var joinRemedies = map[string]string{
-	otherKey:          keyRemedy,
-	"Forged":          keyRemedy,
-	"Sealed":          keyRemedy,
-	"Unsealed":        keyRemedy,
-	"OtherCluster":    "restart it with the -cluster (Config.Cluster) of its seeds, or correct -seeds",
-	"ClockSkew":       "synchronize its clock and those of its seeds",
-	badCertificate:    certificateRemedy,
-	otherCertificate:  certificateRemedy,
-	node.OtherProcess: "restart it with another -name (Config.Name)",
+	otherKey:           keyRemedy,
+	"Forged":           keyRemedy,
+	"Sealed":           keyRemedy,
+	"Unsealed":         keyRemedy,
+	"OtherCluster":     "restart it with the -cluster (Config.Cluster) of its seeds, or correct -seeds",
+	"ClockSkew":        "synchronize its clock and those of its seeds",
+	badCertificate:     certificateRemedy,
+	otherCertificate:   certificateRemedy,
+	cause.OtherProcess: "restart it with another -name (Config.Name)",
 }
 
 const (
@@ -254,7 +256,7 @@ func findAlone(e *examination) {
 		text += ": " + oneLine(e.joinError)
 		next = "check the addresses that it joins, and that it has their keys and their Config.Label"
 	default:
-		if remedy := joinRemedies[node.Mismatch(e.joinError)]; remedy != "" {
+		if remedy := joinRemedies[cause.Mismatch(e.joinError)]; remedy != "" {
 			next = remedy
 		} else if !e.joinFailed.IsZero() {
 			next = "remove that cause"

@@ -9,7 +9,7 @@ import (
 
 	"github.com/swim-go/swim"
 	"github.com/swim-go/swim/internal/guest"
-	"github.com/swim-go/swim/internal/node"
+	"github.com/swim-go/swim/internal/node/cause"
 )
 
 // The protocol of memberlist passes on no reason for a failure, and a process
@@ -42,7 +42,7 @@ func portStateOf(err error) portState {
 		return portOtherKey
 	case errors.Is(err, guest.ErrHungUp):
 		return portHangsUp
-	case node.PortClosed(err):
+	case cause.PortClosed(err):
 		return portClosed
 	}
 	return portUnknown

@@ -9,6 +9,7 @@ import (
 
 	"github.com/swim-go/swim"
 	"github.com/swim-go/swim/internal/node"
+	"github.com/swim-go/swim/internal/node/cause"
 )
 
 // A view lists the sources that a member has refused of late. A misconfigured
@@ -106,7 +107,7 @@ type verification struct {
 // verify removes the refusals and conflicts from the views that have ended, and
 // checks the addresses of failed members.
 func (s *Status) verify(ctx context.Context, r *Report) {
-	if r.joinError != nil && node.Mismatch(r.joinError) != "" {
+	if r.joinError != nil && cause.Mismatch(r.joinError) != "" {
 		for _, v := range r.Views { // the sources are the seeds, and findAlone has the cause
 			v.Refusals, v.Findings = nil, slices.DeleteFunc(v.Findings, func(f Finding) bool { return f.Kind == "KEY" })
 		}

@@ -37,7 +37,13 @@ var arrows = map[string][]string{
 	"internal/pathsize":        {"std", "internal/core", "wire", "internal/protocol"},
 	"interop":                  {"std", "codec", "internal/envelope", "internal/guest", "internal/protocol", "internal/unwrap", "transport", "wire", "+github.com/hashicorp/go-msgpack/v2"},
 	"internal/guest":           {"std", "wire", "internal/protocol"},
-	"internal/node":            {"std", "internal/guest", "internal/address", "internal/atomicfile", "internal/compress", "internal/broadcast", "internal/watch", "internal/pathsize", "internal/core", "internal/directory", "internal/envelope", "internal/ledger", "internal/netaddr", "internal/ratelimit", "internal/sockerr", "internal/secret", "internal/textfile", "internal/unwrap", "tags", "transport", "wire", "internal/protocol"},
+	"internal/node":            {"std", "wire", "tags", "internal/protocol", "internal/core", "internal/broadcast", "internal/watch", "internal/pathsize", "internal/directory", "internal/guest", "internal/envelope", "internal/netaddr", "internal/unwrap", "internal/node/support", "internal/node/cause", "internal/node/port", "internal/node/delivery", "internal/node/seek", "internal/node/snapshot"},
+	"internal/node/support":    {"std", "internal/directory", "internal/envelope", "internal/ratelimit"},
+	"internal/node/cause":      {"std", "internal/node/support", "internal/envelope", "internal/sockerr"},
+	"internal/node/port":       {"std", "wire", "transport", "internal/protocol", "internal/node/support", "internal/node/cause", "internal/core", "internal/watch", "internal/directory", "internal/guest", "internal/compress", "internal/envelope", "internal/ledger", "internal/netaddr", "internal/ratelimit", "internal/sockerr", "internal/unwrap"},
+	"internal/node/delivery":   {"std", "wire", "internal/node/support", "internal/node/cause", "internal/core", "internal/broadcast", "internal/directory"},
+	"internal/node/seek":       {"std", "internal/protocol", "internal/node/support", "internal/node/cause", "internal/node/port", "internal/node/snapshot", "internal/core", "internal/directory", "internal/guest", "internal/address", "internal/netaddr", "internal/secret"},
+	"internal/node/snapshot":   {"std", "wire", "internal/node/support", "internal/directory", "internal/atomicfile", "internal/secret", "internal/textfile"},
 	"internal/directory":       {"std", "internal/core", "internal/netaddr", "internal/protocol", "wire"},
 	"internal/address":         {"std", "+github.com/hashicorp/go-sockaddr"},
 	"internal/atomicfile":      {"std", "internal/secret"},
@@ -54,7 +60,7 @@ var arrows = map[string][]string{
 	"cmd/swim/internal/script": {"std", "", "internal/protocol", "internal/secret", "query", "tags"},
 	"cmd/swim":                 {"std", "", "internal/address", "transport", "internal/control", "cmd/swim/internal/script", "internal/core", "internal/protocol", "internal/sim", "internal/secret", "internal/textfile", "ops/status", "query", "security", "seeds", "tags", "wire"},
 	"ops/metrics":              {"std", "", "internal/envelope"},
-	"ops/status":               {"std", "", "internal/control", "internal/guest", "internal/node", "ops/metrics", "query", "security", "tags"},
+	"ops/status":               {"std", "", "internal/control", "internal/guest", "internal/node", "internal/node/cause", "internal/node/seek", "internal/node/snapshot", "ops/metrics", "query", "security", "tags"},
 	"internal/sim":             {"std", "internal/broadcast", "internal/core", "wire", "internal/protocol", "codec", "selector", "disseminator"},
 	"internal/test/scenario":   {"std", "", "codec/gomsgpack", "internal/test/testenv", "query", "security", "selector", "swimtest", "transport", "wire"},
 }
@@ -218,15 +224,7 @@ func TestLayersListAllOptionalMethods(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	paths := []string{"wrappers.go", "internal/envelope/envelope.go", "internal/unwrap/unwrap.go"}
-	walk(t, os.DirFS("."), ".go", func(path string) {
-		if name := filepath.Base(path); strings.HasPrefix(path, "internal/node/") && (name == "layers.go" || name == "conn.go") {
-			paths = append(paths, path)
-		}
-	})
-	if len(paths) < 5 {
-		t.Errorf("internal/node lacks layers.go or conn.go; found only %v", paths)
-	}
+	paths := []string{"wrappers.go", "internal/envelope/envelope.go", "internal/unwrap/unwrap.go", "internal/node/port/layers.go", "internal/node/port/conn.go"}
 	for _, path := range paths {
 		file, err := parser.ParseFile(token.NewFileSet(), path, nil, 0)
 		if err != nil {

@@ -114,7 +114,7 @@ func sealAsSpecified(t *testing.T, packet, plain []byte) []byte {
 }
 
 // The page has each kind of message under its number, and the limits of the
-// fields. A test in internal/node checks the rejection numbers.
+// fields. A test in internal/node/cause checks the rejection numbers.
 func TestWirePageHasKindsAndLimits(t *testing.T) {
 	want := []string{fmt.Sprintf("at most %d times", compress.MaxRatio)}
 	for kind := uint8(1); protocol.ValidKind(kind); kind++ {

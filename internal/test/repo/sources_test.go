@@ -42,7 +42,7 @@ func load(t *testing.T, dir, file, extra string) *sources {
 
 // exportFiles returns lines with a package and the file that has its types.
 var exportFiles = sync.OnceValues(func() ([]byte, error) {
-	return exec.Command("go", "list", "-export", "-deps", "-f", "{{.ImportPath}} {{.Export}}", module+"/internal/node").Output()
+	return exec.Command("go", "list", "-export", "-deps", "-f", "{{.ImportPath}} {{.Export}}", module+"/internal/core").Output()
 })
 
 // compiled imports packages without parsing them.
@@ -59,11 +59,10 @@ var compiled = importer.ForCompiler(token.NewFileSet(), "gc", func(path string) 
 	return nil, os.ErrNotExist
 })
 
-// Import parses a package only if the rules read its functions. Those of the
-// core follow calls into other packages of this module.
+// Import parses the packages of this module, since the rules follow calls into them.
 func (s *sources) Import(path string) (*types.Package, error) {
 	dir, ours := strings.CutPrefix(path, module+"/")
-	if !ours || dir != s.dir && s.dir != "internal/core" {
+	if !ours {
 		return compiled.Import(path)
 	}
 	if pkg := s.packages[path]; pkg != nil {

@@ -1,0 +1,40 @@
+package cause
+
+import (
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"strings"
+	"syscall"
+	"testing"
+)
+
+func TestTypesGoBeforeText(t *testing.T) {
+	for _, test := range []struct {
+		err  error
+		want TLSFault
+	}{
+		{&tls.CertificateVerificationError{Err: errors.New("no")}, CertificateFailed},
+		{tls.RecordHeaderError{Msg: "is this a certificate?"}, HandshakeFailed},
+		{fmt.Errorf("dial tls: %w", syscall.ECONNREFUSED), NoTLSFault},
+		{Refusal{Err: errors.New("the token: x509: malformed certificate")}, NoTLSFault},
+		// A Transport may pass on no more than the text.
+		{errors.New("remote error: tls: expired certificate"), OwnExpired},
+		{errors.New("remote error: tls: bad certificate"), CertificateFailed},
+		{errors.New("x509: certificate signed by unknown authority"), CertificateFailed},
+		{errors.New("remote error: tls: handshake failure"), HandshakeFailed},
+		{errors.New("i/o timeout"), NoTLSFault},
+	} {
+		if got := TLSFaultOf(DialError{Err: test.err}); got != test.want {
+			t.Errorf("%v: fault %d, want %d", test.err, got, test.want)
+		}
+	}
+}
+
+func TestExplanationsHaveNoPlaceholders(t *testing.T) {
+	for number := range causes {
+		if text := Explain(FromNumber(byte(number)), "prod", "a").Error(); strings.Contains(text, "$") {
+			t.Error(text)
+		}
+	}
+}

@@ -1,0 +1,348 @@
+// Package delivery calls the user's Delegate, from one goroutine. Queues with
+// limits lie before it, so that the protocol never waits for a callback. Each
+// callback is called in Delivery.call.
+package delivery
+
+import (
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/swim-go/swim/internal/broadcast"
+	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/directory"
+	"github.com/swim-go/swim/internal/node/support"
+	"github.com/swim-go/swim/wire"
+)
+
+// Callbacks are those of a user's Delegate. A nil callback is not called, and
+// without Event there is no Delegate at all.
+type Callbacks struct {
+	Event      func(*directory.Event)
+	Message    func(from *wire.Member, payload []byte)
+	Broadcast  func(from *wire.Member, channel string, payload []byte)
+	Missed     func(from *wire.Member, count int)
+	Ping       func(member *wire.Member, rtt time.Duration, payload []byte)
+	LocalState func(join bool) []byte
+	MergeState func(from *wire.Member, state []byte, join bool)
+}
+
+// MaxMessages is the limit of the messages that wait for a Delegate; see shares.
+const MaxMessages = 1024
+
+// The kinds of callbacks take turns. A turn ends after turnCalls calls, or with
+// the call during which turnTime has passed. With a single call in each turn,
+// fast callbacks would run no more often than the slowest kind.
+const (
+	turnCalls = 1024
+	turnTime  = 10 * time.Millisecond
+)
+
+// Delivery is the goroutine that calls a Delegate, with the queues before it.
+type Delivery struct {
+	*support.Env
+	delegate   Callbacks
+	sub        *directory.Subscription
+	heard      *heardQueue
+	messages   chan *message
+	Room       chan struct{} // has a token when messages is no longer full
+	pings      *pings
+	stateCalls chan *stateCall
+	events     []directory.Event // the next ones to tell, before any other change
+	next       func()            // the call to make after the events, or nil
+	nextFrom   string            // the member that next is about
+	nextCame   arrival           // of its payload
+	kind       int               // index of the kind of callbacks that has the next turn
+	waited     atomic.Int64      // see Node.Waited
+
+	mu      sync.Mutex
+	senders shares // of messages
+}
+
+type message struct {
+	from    wire.Member
+	payload []byte
+	came    arrival
+}
+
+// arrival is the moment at which a payload was queued.
+type arrival struct {
+	at      time.Time // zero if it does not matter
+	version uint64    // of the directory
+}
+
+func (d *Delivery) arrival() arrival { return arrival{time.Now(), d.sub.Version()} }
+
+// New returns a Delivery that makes no call until Start.
+func New(e *support.Env, delegate Callbacks, d *directory.Directory) *Delivery {
+	var messages chan *message // takes 10 KiB
+	senders := shares{limit: MaxMessages}
+	if delegate.Message != nil {
+		messages = make(chan *message, senders.capacity())
+	}
+	return &Delivery{
+		Env: e, delegate: delegate, sub: d.Subscribe(),
+		messages: messages, senders: senders, Room: make(chan struct{}, 1),
+		pings: newPings(&e.Counters.PingsFull), stateCalls: make(chan *stateCall, maxStateCalls),
+		heard: newHeardQueue(),
+	}
+}
+
+// Publish queues an event of the Machine for the Delegate. Its caller holds the lock, as
+// that of message and broadcast.
+func (d *Delivery) Publish(e *core.Event) {
+	switch e.Kind {
+	case core.Delivered:
+		d.Message(e.After, e.Payload)
+	case core.Pinged:
+		d.pings.add(e.After, e.Took, e.Payload)
+	}
+}
+
+// Message queues a copy of a message.
+func (d *Delivery) Message(from wire.Member, payload []byte) {
+	if d.delegate.Message == nil {
+		return
+	}
+	d.mu.Lock()
+	fits := d.senders.fits(from.Name, 1)
+	if fits {
+		d.senders.add(from.Name, 1)
+	}
+	d.mu.Unlock()
+	if !fits {
+		d.Counters.MessagesFull.Add(1)
+		return
+	}
+	d.messages <- &message{from, append([]byte{}, payload...), d.arrival()}
+}
+
+// HasRoom reports whether a message of a sender would be queued.
+func (d *Delivery) HasRoom(sender string) bool {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return d.senders.fits(sender, 1)
+}
+
+// Start begins the calls with first, and returns when that has returned.
+func (d *Delivery) Start(first func()) {
+	started := make(chan struct{})
+	go d.serve(func() {
+		defer close(started) // also if the callback ends its goroutine
+		d.call(first)
+	})
+	<-started
+}
+
+// serve calls first, and then the delegate until the node closes. Close does not
+// wait for it: a callback may block.
+func (d *Delivery) serve(first func()) {
+	defer d.replace()
+	first()
+	d.goOn()
+	// Each makes the next call of its kind, and reports whether there was one.
+	kinds := [...]func() bool{d.notifyChange, d.nextMessage, d.notifyHeard, d.notifyPing, d.nextStateCall}
+	for {
+		for idle := 0; idle < len(kinds); {
+			if d.closed() {
+				return
+			}
+			next := kinds[d.kind]
+			d.kind = (d.kind + 1) % len(kinds)
+			if idle++; takeTurn(next) {
+				idle = 0
+			}
+		}
+		select {
+		case <-d.Closing:
+			return
+		case <-d.sub.Wake():
+		case <-d.heard.wake:
+		case <-d.pings.wake:
+		case m := <-d.messages:
+			d.notifyMessage(m)
+		case c := <-d.stateCalls:
+			d.notifyState(c)
+		}
+	}
+}
+
+// takeTurn calls next for one turn, and reports whether it had any work.
+func takeTurn(next func() bool) bool {
+	began := time.Now()
+	for calls := range turnCalls {
+		if !next() {
+			return calls > 0
+		}
+		if time.Since(began) >= turnTime {
+			break
+		}
+	}
+	return true
+}
+
+func (d *Delivery) nextMessage() bool {
+	select {
+	case m := <-d.messages:
+		d.notifyMessage(m)
+		return true
+	default:
+		return false
+	}
+}
+
+func (d *Delivery) notifyMessage(m *message) {
+	d.freeRoom(m.from.Name)
+	d.callAfter(m.came, m.from.Name, func() { d.delegate.Message(&m.from, m.payload) })
+}
+
+func (d *Delivery) nextStateCall() bool {
+	select {
+	case c := <-d.stateCalls:
+		d.notifyState(c)
+		return true
+	default:
+		return false
+	}
+}
+
+// freeRoom notes that a message has left the queue, and tells the loop if that
+// was full.
+func (d *Delivery) freeRoom(sender string) {
+	d.mu.Lock()
+	full := d.senders.used >= MaxMessages
+	d.senders.remove(sender, 1)
+	d.mu.Unlock()
+	if full {
+		select {
+		case d.Room <- struct{}{}:
+		default:
+		}
+	}
+}
+
+// replace continues in another goroutine if a callback has ended this one with
+// runtime.Goexit, as t.FailNow does.
+func (d *Delivery) replace() {
+	if !d.closed() {
+		go d.serve(func() {})
+	}
+}
+
+func (d *Delivery) closed() bool {
+	select {
+	case <-d.Closing:
+		return true
+	default:
+		return false
+	}
+}
+
+// callAfter makes a call about a member after those for its join, and for the
+// changes that waited when the payload came. Later changes do not delay it:
+// there may be no end to them.
+func (d *Delivery) callAfter(came arrival, from string, call func()) {
+	d.next, d.nextFrom, d.nextCame = call, from, came
+	d.goOn()
+}
+
+// afterEvents makes a call after those for the changes that wait now.
+func (d *Delivery) afterEvents(call func()) {
+	d.callAfter(arrival{version: d.sub.Version()}, "", call)
+}
+
+// goOn makes the calls that are due. Each is removed before it begins, so that
+// one that ends its goroutine is not repeated and takes no other with it.
+func (d *Delivery) goOn() {
+	d.notifyEvents()
+	call := d.next
+	if call == nil {
+		return
+	}
+	for d.sub.Behind(d.nextCame.version, d.nextFrom) {
+		d.notifyChange()
+	}
+	d.next = nil
+	if at := d.nextCame.at; !at.IsZero() {
+		d.waited.Store(int64(time.Since(at)))
+		defer d.waited.Store(0)
+	}
+	d.call(call)
+}
+
+// notifyChange tells the change that waits longest, if any.
+func (d *Delivery) notifyChange() bool {
+	c, ok := d.sub.Next()
+	if ok {
+		d.events = c.Events()
+		d.notifyEvents()
+	}
+	return ok
+}
+
+// notifyEvents tells the remaining events of a change.
+func (d *Delivery) notifyEvents() {
+	for len(d.events) > 0 {
+		e := d.events[0]
+		d.events = d.events[1:]
+		d.call(func() { d.delegate.Event(&e) })
+	}
+}
+
+func (d *Delivery) call(f func()) {
+	if d.closed() {
+		return
+	}
+	returned := false
+	defer func() {
+		if p := recover(); !returned {
+			d.Log.Ended("delegate", p)
+		}
+	}()
+	f()
+	returned = true
+}
+
+// Broadcast queues a copy of a broadcast, or a gap.
+func (d *Delivery) Broadcast(b *broadcast.Delivery) {
+	h := &heard{from: b.From, channel: b.Channel, missed: b.Missed, came: d.arrival()}
+	if b.Missed > 0 {
+		d.heard.addGap(h)
+		return
+	}
+	if h.payload = append([]byte{}, b.Payload...); !d.heard.add(h) {
+		d.Counters.BroadcastsFull.Add(1)
+	}
+}
+
+// notifyHeard passes the next broadcast or gap to the Delegate, if any.
+func (d *Delivery) notifyHeard() bool {
+	h := d.heard.take()
+	switch {
+	case h == nil:
+		return false
+	case h.missed > 0:
+		d.callAfter(h.came, h.from.Name, func() { d.delegate.Missed(&h.from, h.missed) })
+	default:
+		d.callAfter(h.came, h.from.Name, func() { d.delegate.Broadcast(&h.from, h.channel, h.payload) })
+	}
+	return true
+}
+
+// notifyPing tells the answer that waits longest, if any.
+func (d *Delivery) notifyPing() bool {
+	if d.delegate.Ping == nil {
+		return false
+	}
+	p, ok := d.pings.take()
+	if ok {
+		d.callAfter(arrival{}, p.member.Name, func() { d.delegate.Ping(&p.member, p.rtt, p.payload) })
+	}
+	return ok
+}
+
+// Waited returns the time that the payload of the running callback was queued.
+func (d *Delivery) Waited() time.Duration { return time.Duration(d.waited.Load()) }
+
+// Queued returns the numbers of messages and of broadcasts that wait.
+func (d *Delivery) Queued() (messages, broadcasts int) { return len(d.messages), d.heard.len() }

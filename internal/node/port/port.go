@@ -1,0 +1,227 @@
+// Package port turns packets and streams into messages and back, within limits.
+// It holds no state of the protocol and cannot reach any: messages and failures go
+// to its [Handler]. A packet enters in readPackets, and a stream in acceptStreams.
+//
+//	packets.go, outbox.go        packets that arrive, and those to send
+//	layers.go                    the optional methods of the Transport
+//	conn.go                      the streams of the Transport
+//	names.go                     the verified names of peers
+//	stream.go, slots.go          streams that peers open
+//	exchange.go, pingstream.go   streams with a request of this node
+//	acceptance.go                hosts that accept the stream of a ping
+//	sendstream.go, sendqueue.go  streams with the messages of Send
+//	watchstream.go               idle streams that show the end of a process
+//	encode.go, frame.go          from bytes to messages and back
+//	rate.go, unopened.go         limits of time and memory
+//	refusal.go                   the peers that were not understood
+package port
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/swim-go/swim/internal/compress"
+	"github.com/swim-go/swim/internal/directory"
+	"github.com/swim-go/swim/internal/node/support"
+	"github.com/swim-go/swim/wire"
+)
+
+// Port is the network side of a node. Any goroutine may call its methods, except
+// for these, which need the node's lock:
+//   - Send, Stats and Tidy use the outbox.
+//   - Dial, Post and Reply read a message of a Machine, which is valid only
+//     until the next input.
+type Port struct {
+	*support.Env
+	cfg     Config
+	layers  *Layers
+	handler Handler
+	sources *directory.Sources
+
+	rates      rateLimits
+	refusals   refusals
+	compressor *compress.Compressor
+
+	inbounds  sync.Pool
+	outbounds sync.Pool
+	outbox    outbox
+	// writing is the time since which the writer sends a packet, or 0.
+	writing atomic.Int64
+
+	peers    *peerStreams // of peers
+	unopened *unopened
+	watchers *watchers
+	sends    *sendQueues
+	pings    pingStreams // those in dialing that are pings
+
+	closingIn, closingOut *closers
+
+	tracedName, warnedOfPackets, warnedOfStreams atomic.Bool // see names.go
+
+	// Each of these has one slot for every use that may be under way.
+	dialing  chan struct{} // streams to other members
+	fetching chan struct{} // those of them that are for broadcasts
+	coding   chan struct{} // messages over streams that are encoded or decoded
+}
+
+// The layers that a port calls. Their contracts are in layers.go of the
+// root package, which does not compile if the two differ.
+
+type Transport interface {
+	Addr() string
+	ReadPacket(p []byte) (n int, from string, err error)
+	WritePacket(p []byte, to string) error
+	Close() error
+}
+
+type StreamTransport interface {
+	Transport
+	DialStream(ctx context.Context, to string) (net.Conn, error)
+	AcceptStream() (net.Conn, error)
+}
+
+type Codec interface {
+	Append(dst []byte, m *wire.Message) ([]byte, error)
+	Decode(m *wire.Message, data []byte) error
+	Size(m *wire.Message) int
+	UpdateSize(u *wire.Update) int
+}
+
+// Handler is all that a port knows of its node. The port calls it concurrently,
+// and only from goroutines that do not hold the lock.
+type Handler interface {
+	// AdmitPacket reports whether a decoded packet may be processed. It may
+	// remove updates.
+	AdmitPacket(in *Inbound, now time.Duration) bool
+	// TakePacket processes a packet, now or later, and then recycles it. It
+	// returns false if the node is closing.
+	TakePacket(in *Inbound) bool
+	// Submit processes a message from a stream and returns the response, or
+	// nil if there is none. The caller holds a slot in Port.coding, which
+	// Submit gives up while Config.Merge runs; see YieldCoding.
+	Submit(ctx context.Context, in *Inbound) (*wire.Message, error)
+	// Unanswered returns why a request got no response, or nil if the peer
+	// need not be told.
+	Unanswered(request *wire.Message) error
+	// FillState completes a response with the state of the StateDelegate.
+	FillState(ctx context.Context, response *wire.Message) error
+	// Failed reports a request that was not sent, or got no response.
+	Failed(f Failure)
+	// Stop stops the node, because its transport was closed.
+	Stop(err error)
+}
+
+// Failure is a request that was not sent, or got no response. One that is only
+// accepted so far takes the same way to the loop, so that the two stay in
+// order.
+type Failure struct {
+	Seq      uint32
+	Kind     uint8
+	Stream   bool
+	Err      error
+	Accepted bool
+}
+
+// Config is the part of Config that a port needs.
+type Config struct {
+	Codec Codec
+	Rates Rates
+
+	PacketBytes   int // the maximum size of a packet
+	MessageBytes  int // and of the message in it
+	StreamBytes   int // the maximum size of a frame
+	Streams       int
+	StreamTimeout time.Duration
+
+	CompressPackets, CompressStreams bool
+	ReportAccepts                    bool // see acceptance
+}
+
+// New returns a port that does nothing until start.
+func New(cfg Config, l *Layers, h Handler, sources *directory.Sources, e *support.Env) *Port {
+	share := max(cfg.Streams/streamShare, 1)
+	return &Port{
+		Env: e, cfg: cfg, layers: l, handler: h, sources: sources,
+
+		rates:      newRateLimits(cfg.Rates),
+		compressor: compress.New(),
+		peers:      newPeerStreams(cfg.Streams, &e.Counters.StreamsReplaced),
+		unopened:   newUnopened(cfg.StreamBytes, &e.Counters.UnopenedFull),
+		watchers:   newWatchers(),
+		closingIn:  newClosers(),
+		closingOut: newClosers(),
+		sends:      newSendQueues(share),
+		dialing:    make(chan struct{}, cfg.Streams),
+		fetching:   make(chan struct{}, share),
+		coding:     make(chan struct{}, coders),
+	}
+}
+
+// Start begins to read packets and to accept streams.
+func (p *Port) Start() {
+	p.logRejections()
+	p.Run(p.readPackets)
+	if p.layers.Streams != nil {
+		p.Run(p.acceptStreams)
+	}
+}
+
+// Tidy frees the goroutine and the memory that have not been used of late. The
+// caller holds the lock.
+func (p *Port) Tidy() {
+	p.endWriter()
+	p.rates.release(p.Elapsed())
+}
+
+// Stats are the lengths of the port's queues.
+type Stats struct{ Outbox, OutboxCap, StreamsIn, StreamsOut int }
+
+// Stats also brings the counters of the rate limits up to date. The caller
+// holds the lock.
+func (p *Port) Stats() Stats {
+	p.rates.count(p.Counters)
+	return Stats{len(p.outbox.waiting), outboxPackets, p.peers.taken(), len(p.dialing)}
+}
+
+// readFailed counts a failed read and pauses. It returns false if there is
+// nothing more to read: the node is closing, or its transport was closed, and
+// the node cannot work without it.
+func (p *Port) readFailed(doing string, err error, pause *backoff) bool {
+	select {
+	case <-p.Closing:
+		return false
+	default:
+	}
+	if errors.Is(err, net.ErrClosed) {
+		p.handler.Stop(fmt.Errorf("swim: the transport was closed while the node was running: %w", err))
+		return false
+	}
+	p.Counters.ReadErrors.Add(1)
+	if pause.first() {
+		p.Log.Warn(doing+" failed", "error", err)
+	}
+	return pause.wait(p.Closing)
+}
+
+// backoff is the pause after a failed read. It doubles with each failure in a
+// row: a transport that always fails at once must not use a whole processor.
+type backoff struct{ pause time.Duration }
+
+const (
+	minPause = 5 * time.Millisecond
+	maxPause = time.Second
+)
+
+func (b *backoff) reset()      { b.pause = 0 }
+func (b *backoff) first() bool { return b.pause == 0 }
+
+// wait returns false if the node closes meanwhile.
+func (b *backoff) wait(closing <-chan struct{}) bool {
+	b.pause = min(max(2*b.pause, minPause), maxPause)
+	return support.Sleep(b.pause, closing)
+}

@@ -1,0 +1,299 @@
+package port
+
+import (
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/swim-go/swim/internal/netaddr"
+	"github.com/swim-go/swim/internal/node/cause"
+)
+
+// Any host that can reach the port can open any number of streams and stay
+// silent on them. So accepting a stream never waits, and a stream has to make
+// progress: it has streamGrace to begin with, and more time for the bytes that
+// it moves. Its life has two parts, each with a limit of its own:
+//
+//   - It arrives, until its request is complete. There is room for many, and a
+//     new one replaces the slowest: of the host with the most streams, the one
+//     that is closest to the end of its time. If even that one is young, many
+//     nodes join at once, and the new one has to try again.
+//   - It has one of a few slots, in which the request is processed and the
+//     peer takes the response. A stream with a complete request waits for a
+//     slot, and replaces a peer that does not read.
+//
+// Silent streams cannot keep an honest one out, which has sent its request long
+// before it is the slowest of all, and then no longer competes with them.
+const (
+	// streamGrace is the time that a peer has to begin its request, or to
+	// take the response.
+	streamGrace = 2 * time.Second
+	// minStreamRate is the number of bytes per second that it has to move
+	// afterwards.
+	minStreamRate = 16 << 10
+	// minArriveTime is the time for which a new stream is not replaced. It is
+	// shorter than a flood at the rates of Limits needs to fill all room.
+	minArriveTime = 100 * time.Millisecond
+	// arrivingPerSlot is the number of streams without a slot for each
+	// slot.
+	arrivingPerSlot = 8
+	// minSlotTime is the time for which a peer keeps its slot while it
+	// does not read.
+	minSlotTime = 100 * time.Millisecond
+	// maxSlotWait is the maximum time that a request waits for a slot. A
+	// stream takes milliseconds, so if a whole cluster joins through one
+	// seed at once, all of them get a slot.
+	maxSlotWait = time.Second
+	// writeChunkBytes is the number of bytes that are written before the
+	// time is checked again.
+	writeChunkBytes = 32 << 10
+)
+
+// peerStreams has the streams that peers have opened.
+type peerStreams struct {
+	most     int           // the number of slots
+	freed    chan struct{} // wakes a stream that waits for a slot
+	replaced *atomic.Uint64
+
+	mu      sync.Mutex
+	open    map[*peerStream]struct{}
+	inSlots int // the number of taken slots
+	byHost  map[netaddr.Network]int
+}
+
+// peerStream is a stream of a peer. One goroutine uses it.
+type peerStream struct {
+	*conn
+	all     *peerStreams
+	host    netaddr.Network
+	watcher string // the name of the peer if it watches this node: then the stream stays open
+
+	// Guarded by all.mu.
+	stage    stage
+	began    time.Time // when the stage began
+	moved    int64     // bytes since then
+	replaced bool
+}
+
+// stage is the part of its life that a stream is in.
+type stage uint8
+
+const (
+	arriving   stage = iota // the peer sends its request
+	waiting                 // the request waits for a slot
+	processing              // this node prepares the response
+	responding              // the peer takes the response
+)
+
+func newPeerStreams(most int, replaced *atomic.Uint64) *peerStreams {
+	return &peerStreams{
+		most: most, replaced: replaced, freed: make(chan struct{}, 1),
+		open: make(map[*peerStream]struct{}), byHost: make(map[netaddr.Network]int),
+	}
+}
+
+// taken returns the number of open streams.
+func (t *peerStreams) taken() int {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return len(t.open)
+}
+
+// admit adds a stream, which replaces another if there are too many. It returns
+// nil if the others are young or have complete requests.
+func (t *peerStreams) admit(conn *conn) *peerStream {
+	s := &peerStream{conn: conn, all: t, host: netaddr.NetworkOf(conn.RemoteAddr().String()), began: time.Now()}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if len(t.open)-t.inSlots >= arrivingPerSlot*t.most {
+		v := t.slowest(arriving)
+		if v == nil || time.Since(v.began) < minArriveTime {
+			return nil
+		}
+		t.replace(v)
+		v.stopReading()
+	}
+	t.open[s] = struct{}{}
+	t.byHost[s.host]++
+	return s
+}
+
+// slowest returns the stream to replace out of those in a stage, or nil.
+func (t *peerStreams) slowest(in stage) (v *peerStream) {
+	for s := range t.open {
+		switch {
+		case s.stage != in:
+		case v == nil, t.byHost[s.host] > t.byHost[v.host],
+			t.byHost[s.host] == t.byHost[v.host] && s.deadline().Before(v.deadline()):
+			v = s
+		}
+	}
+	return v
+}
+
+func (t *peerStreams) replace(s *peerStream) {
+	s.replaced = true
+	t.remove(s)
+	t.replaced.Add(1)
+}
+
+func (t *peerStreams) remove(s *peerStream) {
+	if _, ok := t.open[s]; !ok {
+		return
+	}
+	delete(t.open, s)
+	if s.stage >= processing {
+		t.inSlots--
+	}
+	if t.byHost[s.host]--; t.byHost[s.host] == 0 {
+		delete(t.byHost, s.host)
+	}
+}
+
+// wake wakes a stream that waits, if there is a slot for it.
+func (t *peerStreams) wake() {
+	if t.inSlots < t.most {
+		select {
+		case t.freed <- struct{}{}:
+		default:
+		}
+	}
+}
+
+// takeSlot waits for a slot and returns whether s has got one.
+func (s *peerStream) takeSlot(closing <-chan struct{}) bool {
+	s.setStage(waiting)
+	if s.enter() == 0 {
+		return true
+	}
+	giveUp := time.NewTimer(maxSlotWait)
+	defer giveUp.Stop()
+	for {
+		wait := s.enter()
+		if wait == 0 {
+			return true
+		}
+		retry := time.NewTimer(wait)
+		select {
+		case <-s.all.freed:
+		case <-retry.C:
+		case <-giveUp.C:
+			retry.Stop()
+			return false
+		case <-closing:
+			retry.Stop()
+			return false
+		}
+		retry.Stop()
+	}
+}
+
+// enter gives s a slot, that of another stream if necessary, or returns the
+// time after which to try again.
+func (s *peerStream) enter() time.Duration {
+	t := s.all
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.inSlots >= t.most {
+		v := t.slowest(responding)
+		if v == nil {
+			return maxSlotWait
+		}
+		if age := time.Since(v.began); age < minSlotTime {
+			return minSlotTime - age
+		}
+		t.replace(v)
+		_ = v.Close() // which ends the goroutine that serves it
+	}
+	s.stage = processing
+	t.inSlots++
+	t.wake()
+	return 0
+}
+
+// release ends the use of a stream.
+func (s *peerStream) release() {
+	s.all.mu.Lock()
+	defer s.all.mu.Unlock()
+	s.all.remove(s)
+	s.all.wake()
+}
+
+// setStage begins the next stage, other than processing. After a response, the
+// stream has no slot until the next request.
+func (s *peerStream) setStage(next stage) {
+	s.all.mu.Lock()
+	defer s.all.mu.Unlock()
+	if _, open := s.all.open[s]; open && s.stage >= processing && next < processing {
+		s.all.inSlots--
+		s.all.wake()
+	}
+	s.began, s.moved, s.stage = time.Now(), 0, next
+}
+
+// deadline returns the time until which the peer has to move more bytes.
+func (s *peerStream) deadline() time.Time {
+	return s.began.Add(streamGrace + time.Duration(s.moved)*time.Second/minStreamRate)
+}
+
+// interrupt ends the arrival of a request. The goroutine of the stream tells the
+// peer.
+func (s *peerStream) interrupt() {
+	s.all.mu.Lock()
+	defer s.all.mu.Unlock()
+	s.replaced = true
+	s.stopReading()
+}
+
+func (s *peerStream) stopReading() { _ = s.SetReadDeadline(longAgo) }
+
+// extend sets a deadline of the stream to that of the peer. Under the lock, it
+// cannot undo that of stopReading.
+func (s *peerStream) extend(set func(time.Time) error) error {
+	s.all.mu.Lock()
+	defer s.all.mu.Unlock()
+	if s.replaced {
+		return cause.ErrCrowded
+	}
+	return set(s.deadline())
+}
+
+func (s *peerStream) addMoved(n int) {
+	s.all.mu.Lock()
+	defer s.all.mu.Unlock()
+	s.moved += int64(n)
+}
+
+// wasReplaced reports whether another stream has got the room of this one.
+func (s *peerStream) wasReplaced() bool {
+	s.all.mu.Lock()
+	defer s.all.mu.Unlock()
+	return s.replaced
+}
+
+// Read reads from the stream until the peer's deadline.
+func (s *peerStream) Read(p []byte) (int, error) {
+	if err := s.extend(s.SetReadDeadline); err != nil {
+		return 0, err
+	}
+	n, err := s.conn.Read(p)
+	s.addMoved(n)
+	if err != nil && s.wasReplaced() {
+		err = cause.ErrCrowded
+	}
+	return n, err
+}
+
+// Write writes to the stream until the peer's deadline.
+func (s *peerStream) Write(p []byte) (written int, err error) {
+	for written < len(p) && err == nil {
+		if err = s.extend(s.SetWriteDeadline); err != nil {
+			break
+		}
+		var n int
+		n, err = s.conn.Write(p[written:min(written+writeChunkBytes, len(p))])
+		written += n
+		s.addMoved(n)
+	}
+	return written, err
+}

@@ -1,0 +1,156 @@
+package seek
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"sync/atomic"
+	"time"
+
+	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/node/cause"
+	"github.com/swim-go/swim/internal/node/support"
+)
+
+// A list of seeds may have hundreds of addresses, for example from DNS, of
+// which most are silent: their hosts are gone. A stream to such an address takes
+// seconds to fail, so only a few can be open at the same time. A packet costs
+// nothing. So if there are many seeds, each gets some packets that ask whether a
+// node runs there, and those that respond are contacted before all others. The
+// others are contacted all the same, because a firewall may block packets.
+
+const (
+	// crowd is the number of seeds from which on they get packets first, and
+	// the maximum number of silent ones to which streams are open at the same
+	// time.
+	crowd = 32
+	// maxResponsive is the maximum number of those that have responded.
+	maxResponsive = 8
+	// silentDialTime is the maximum time to open a stream to one of many
+	// seeds. It leaves time for the first retransmission of TCP.
+	silentDialTime = 2 * time.Second
+	// Knocks is the number of packets to each of many seeds, and
+	// KnockInterval the time between them.
+	Knocks        = 4
+	KnockInterval = 500 * time.Millisecond
+	// minBusyPause and maxBusyPause are the times, on average, after which a
+	// seed that is too busy is contacted again. They double in between.
+	minBusyPause = 100 * time.Millisecond
+	maxBusyPause = time.Second
+)
+
+var (
+	// errSkipped is the result of a seed that was not contacted, because
+	// enough others have accepted this node.
+	errSkipped = errors.New("swim: enough other seeds have accepted this node")
+	// errLate is the result of a seed that there was no time for.
+	errLate = errors.New("swim: no time to contact it")
+)
+
+// contacted is a seed that has accepted this node, or the reason why not.
+type contacted struct {
+	seed seed
+	err  error
+}
+
+// contact is the attempt to join one of several seeds.
+type contact struct {
+	*Joiner
+	enough   int // the number of seeds that have to accept this node
+	added    int // the number of seeds so far; only add uses it
+	accepted atomic.Int64
+
+	silent, responsive chan struct{} // one slot for each seed that is contacted
+}
+
+func (j *Joiner) newContact(enough int) *contact {
+	return &contact{Joiner: j, enough: enough, silent: make(chan struct{}, crowd), responsive: make(chan struct{}, maxResponsive)}
+}
+
+// add exchanges member lists with seeds until enough of all have accepted this
+// node. The channel receives one result for each, and has room for all. Seeds
+// that are members of this cluster by then need not be contacted.
+func (c *contact) add(ctx context.Context, seeds []seed) <-chan contacted {
+	c.added += len(seeds)
+	results, crowded := make(chan contacted, len(seeds)), c.added > crowd
+	for i, s := range seeds {
+		go func() {
+			err := c.joinSeed(ctx, s, core.SeedDelay(i), crowded)
+			if err == nil {
+				c.accepted.Add(1)
+			} else if !errors.Is(err, errSkipped) && !errors.Is(err, errLate) {
+				err = c.explainSeed(s, err)
+			}
+			results <- contacted{s, err}
+		}()
+	}
+	return results
+}
+
+// joinSeed joins one seed after a delay.
+func (c *contact) joinSeed(ctx context.Context, s seed, delay time.Duration, crowded bool) error {
+	if ctx.Err() != nil || delay > 0 && !support.Sleep(delay, ctx.Done()) {
+		return errLate
+	}
+	timer := support.NewStoppedTimer()
+	defer timer.Stop()
+	responded := make(chan struct{}, Knocks)
+	slots, dialTime := c.silent, time.Duration(0)
+	if crowded {
+		dialTime = silentDialTime
+	}
+	knocking := crowded && !c.Layers.Connected // over connections, a packet costs as much as a stream
+	var blocked error                          // why the seed was not reached while it was silent
+	for sent := 0; ; sent++ {
+		if knocking && sent < Knocks {
+			if err := c.Node.Knock(ctx, s.addr, func() { responded <- struct{}{} }); err != nil {
+				return cmp.Or(blocked, err)
+			}
+			timer.Reset(KnockInterval)
+		} else if blocked != nil && len(responded) == 0 {
+			return blocked
+		}
+		select {
+		case slots <- struct{}{}:
+			err := c.insist(ctx, s, dialTime)
+			<-slots
+			if !knocking || slots == c.responsive || !cause.IsBlocked(err) || c.NeedsStream {
+				return err
+			}
+			// A seed can get a slot before it could respond to a packet,
+			// and packets may be the only way to it.
+			slots, blocked = nil, err
+		case <-responded:
+			slots, dialTime, sent, blocked = c.responsive, 0, Knocks, nil
+		case <-timer.C:
+		case <-ctx.Done():
+			return cmp.Or(blocked, errLate)
+		}
+	}
+}
+
+// insist joins one seed, and repeats that while it is too busy. If a whole
+// cluster starts at the same time, its first node has more requests than it can
+// answer at once.
+func (c *contact) insist(ctx context.Context, s seed, dialTime time.Duration) error {
+	var busy error
+	for pause := minBusyPause; !c.done(s.addr); pause = min(2*pause, maxBusyPause) {
+		err := c.Node.Recognize(ctx, s.addr, s.member, dialTime)
+		if err == nil {
+			err = c.Node.Join(ctx, s.addr, dialTime)
+		}
+		if busy != nil && err != nil && err == ctx.Err() { // the last response says more
+			return busy
+		}
+		if busy = err; !cause.IsBusy(err) || !support.Sleep(support.Between(c.Random, pause/2, pause*3/2), ctx.Done()) {
+			return err
+		}
+	}
+	return errSkipped
+}
+
+// done reports whether the seed at addr need not be contacted any more.
+func (c *contact) done(addr string) bool {
+	accepted := int(c.accepted.Load())
+	return accepted >= c.enough || accepted > 0 && c.Directory.LivesAt(addr)
+}

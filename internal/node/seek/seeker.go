@@ -1,0 +1,302 @@
+package seek
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"github.com/swim-go/swim/internal/address"
+	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/node/cause"
+	"github.com/swim-go/swim/internal/node/snapshot"
+	"github.com/swim-go/swim/internal/node/support"
+	"github.com/swim-go/swim/internal/protocol"
+)
+
+const (
+	// discoverTimeout is the maximum duration of a call of Config.Discover.
+	// After it, the call has discoverGrace to return the seeds that it has.
+	discoverTimeout = 10 * time.Second
+	discoverGrace   = time.Second
+)
+
+var (
+	errDiscoverBusy = errors.New("swim: the previous call of Config.Discover has not returned")
+	errNoSeeds      = errors.New("swim: the list is empty")
+)
+
+// Seeker contacts the seeds and the members in the snapshot in the background, by
+// the rule of [core.SeedSchedule].
+type Seeker struct {
+	*Joiner
+	seeds    []string                                // Config.Seeds
+	discover func(context.Context) ([]string, error) // Config.Discover, or nil
+	snapshot *snapshot.Keeper                        // or nil
+	calling  chan struct{}                           // has a token while discover is called
+	// waited is the number of rounds in a row that had no time for an
+	// address.
+	waited map[string]int
+
+	tried, only atomic.Bool // see Tried and OnlySelf
+
+	retries support.Retries
+	ended   atomic.Bool // the seeds have no use any more
+	// empty is why the last look-up of the seeds gave no address, and rejected
+	// why none accepted this node in the last round. They point to nil
+	// otherwise.
+	empty, rejected atomic.Pointer[error]
+}
+
+// NewSeeker returns a Seeker that does nothing until Seek. discover and kept may
+// be nil.
+func NewSeeker(j *Joiner, seeds []string, discover func(context.Context) ([]string, error), kept *snapshot.Keeper) *Seeker {
+	return &Seeker{Joiner: j, seeds: seeds, discover: discover, snapshot: kept, calling: make(chan struct{}, 1), retries: make(support.Retries)}
+}
+
+// Seek contacts seeds until the node closes or has left, or, if the interval is
+// negative, until it has found another member.
+func (s *Seeker) Seek(interval time.Duration) {
+	defer s.ended.Store(true)
+	schedule, failed := core.NewSeedSchedule(interval), false
+	for {
+		switch schedule.Begin(s.Node.Situation()) {
+		case core.NoMoreRounds:
+			return
+		case core.LookAround:
+			failed = false
+			s.lookAround()
+		case core.FindCluster:
+			failed = !s.findCluster(failed)
+		}
+		if !s.retries.Sleep(schedule.End(s.Node.Situation(), failed, s.Random), s.Closing, s.retry) {
+			return
+		}
+	}
+}
+
+// Tried reports whether the seeds were contacted once.
+func (s *Seeker) Tried() bool { return s.tried.Load() }
+
+// OnlySelf reports whether the seeds and the snapshot have no other address than
+// that of this node.
+func (s *Seeker) OnlySelf() bool { return s.only.Load() }
+
+// Problems returns why the configured seeds yield no address, and why none has
+// accepted this node in the last round. With retry, it first tries them again,
+// unless ctx ends.
+func (s *Seeker) Problems(ctx context.Context, retry bool) (empty, rejected error) {
+	if s.ended.Load() {
+		return nil, nil
+	}
+	if retry {
+		s.retries.Request(ctx)
+	}
+	return loadError(&s.empty), loadError(&s.rejected)
+}
+
+// retry looks up the seeds between two rounds, and contacts them if this node is
+// alone.
+func (s *Seeker) retry() {
+	switch s.Node.Situation() {
+	case core.Gone:
+	case core.Alone:
+		s.findCluster(true)
+	default:
+		ctx, cancel := context.WithTimeout(s.Context, core.SeedTimeout)
+		defer cancel()
+		s.lookUp(ctx)
+	}
+}
+
+func loadError(p *atomic.Pointer[error]) error {
+	if err := p.Load(); err != nil {
+		return *err
+	}
+	return nil
+}
+
+// findCluster contacts some of the seeds and of the members in the snapshot. It
+// returns false if none has accepted this node, and logs that unless quiet is
+// set.
+func (s *Seeker) findCluster(quiet bool) bool {
+	defer s.tried.Store(true)
+	ctx, cancel := context.WithTimeout(s.Context, core.SeedTimeout)
+	defer cancel()
+	found, problems := s.lookUp(ctx)
+	remembered := s.remembered(ctx, found)
+	if s.only.Store(len(found)+len(remembered)+len(problems) == 0); s.only.Load() {
+		s.rejected.Store(nil)
+		return true
+	}
+	accepted, failed := s.contact(ctx, alternate(found, remembered, maxSeedAddrs))
+	var rejected error
+	if accepted == 0 {
+		rejected = summarize(slices.Concat(problems, failed))
+	}
+	s.rejected.Store(&rejected)
+	switch {
+	case accepted > 0:
+		s.Log.Info("joined the cluster", "seeds", accepted)
+		if len(problems) > 0 {
+			s.Log.Warn("some seeds cannot be used", "error", summarize(problems))
+		}
+	case !quiet && s.Context.Err() == nil:
+		s.Log.Warn("no seed accepted this node, retrying", "error", rejected)
+	}
+	return accepted > 0
+}
+
+// lookAround contacts some of the seeds where no live member is, if this node is
+// among the few that do so in this round.
+func (s *Seeker) lookAround() {
+	if len(s.seeds) == 0 && s.discover == nil || !core.LooksAround(s.Directory.Live(), s.Random) {
+		return
+	}
+	ctx, cancel := context.WithTimeout(s.Context, core.SeedTimeout)
+	defer cancel()
+	found, problems := s.lookUp(ctx)
+	live := make(map[string]bool)
+	for _, m := range s.Directory.List() {
+		live[m.Addr] = live[m.Addr] || protocol.Live(m.State)
+	}
+	if found = slices.DeleteFunc(found, func(f seed) bool { return live[f.addr] }); len(found) > 0 {
+		_, failed := s.contact(ctx, found[:min(len(found), core.EnoughSeeds)])
+		problems = append(problems, failed...)
+	}
+	if len(problems) > 0 && s.Log.Debugs() {
+		s.Log.Debug("seeds without a live member", "error", errors.Join(problems...))
+	}
+}
+
+// contact exchanges member lists with the seeds until enough of them have
+// accepted this node, and returns their number. Seeds that it had no time for
+// come first in the next round.
+func (s *Seeker) contact(ctx context.Context, seeds []seed) (accepted int, problems []error) {
+	slices.SortStableFunc(seeds, func(a, b seed) int { return s.waited[b.addr] - s.waited[a.addr] })
+	waited := make(map[string]int)
+	results := s.newContact(core.EnoughSeeds).add(ctx, seeds)
+	for range seeds {
+		switch r := <-results; {
+		case r.err == nil, errors.Is(r.err, cause.ErrNotMerged): // Ready waits for the state
+			accepted++
+		case errors.Is(r.err, errLate):
+			waited[r.seed.addr] = s.waited[r.seed.addr] + 1
+		case !errors.Is(r.err, errSkipped):
+			problems = append(problems, r.err)
+		}
+	}
+	s.waited = waited
+	c := s.Counters
+	c.SeedsAsked.Add(uint64(accepted + len(problems)))
+	c.SeedsSilent.Add(uint64(len(problems)))
+	return accepted, problems
+}
+
+// lookUp returns the addresses of all seeds except our own, in random order. It
+// warns when they begin to yield none.
+func (s *Seeker) lookUp(ctx context.Context) ([]seed, []error) {
+	ctx, searches := address.WithSearch(ctx)
+	more, err := s.callDiscover(ctx)
+	texts := slices.DeleteFunc(slices.Concat(s.seeds, more), func(text string) bool { return text == "" })
+	found, problems := s.resolveSome(ctx, texts)
+	// A seed without an address or a problem is this node.
+	none := len(found) == 0 && len(problems) >= min(len(texts), maxSeedAddrs)
+	if err != nil {
+		problems = append(problems, err)
+	}
+	var empty error
+	switch {
+	case none && len(problems) > 0:
+		empty = summarize(problems)
+	case none && s.discover != nil && !searches.Load():
+		empty = errNoSeeds
+	}
+	if empty != nil && loadError(&s.empty) == nil && s.Context.Err() == nil {
+		s.Log.Warn("the seeds yield no address", "error", empty, "remedy", "add the addresses of some members; they are read again")
+	}
+	s.empty.Store(&empty)
+	return found, problems
+}
+
+// remembered returns the addresses in the snapshot that are not among the given
+// seeds, in random order.
+func (s *Seeker) remembered(ctx context.Context, given []seed) []seed {
+	if s.snapshot == nil {
+		return nil
+	}
+	names := s.snapshot.Members()
+	for _, g := range given {
+		delete(names, g.addr)
+	}
+	found, _ := s.resolveSome(ctx, slices.Sorted(maps.Keys(names)))
+	for i := range found {
+		found[i].member = names[found[i].text]
+	}
+	return found
+}
+
+// resolveSome returns the addresses of seeds, in random order. If there are too
+// many, a random selection is looked up, so that no seed is left out for good.
+func (s *Seeker) resolveSome(ctx context.Context, texts []string) (found []seed, problems []error) {
+	ctx, cancel := context.WithTimeout(ctx, core.SeedTimeout/2) // a silent name must leave time for the others
+	defer cancel()
+	texts = slices.Clone(texts)
+	s.Random.Shuffle(len(texts), func(i, j int) { texts[i], texts[j] = texts[j], texts[i] })
+	for seeds, failed := range s.resolve(ctx, texts[:min(len(texts), maxSeedAddrs)]) {
+		found, problems = append(found, seeds...), append(problems, failed...)
+	}
+	s.Random.Shuffle(len(found), func(i, j int) { found[i], found[j] = found[j], found[i] })
+	return found, problems
+}
+
+// callDiscover calls Config.Discover, if there is one. A call that does not
+// return in time is left alone, and there is no other until it has returned.
+func (s *Seeker) callDiscover(ctx context.Context) ([]string, error) {
+	if s.discover == nil {
+		return nil, nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, discoverTimeout+discoverGrace)
+	defer cancel()
+	select {
+	case s.calling <- struct{}{}:
+	default:
+		return nil, errDiscoverBusy
+	}
+	var texts []string
+	called := s.Log.Call("Config.Discover", func() (err error) {
+		defer func() { <-s.calling }()
+		ctx, cancel := context.WithTimeout(ctx, discoverTimeout)
+		defer cancel()
+		texts, err = s.discover(ctx)
+		return err
+	})
+	select {
+	case err := <-called:
+		if errors.Is(err, support.ErrNotReturned) {
+			return nil, fmt.Errorf("swim: Config.Discover: %w", err)
+		}
+		return texts, err
+	case <-ctx.Done():
+		return nil, fmt.Errorf("swim: Config.Discover takes too long: %w", ctx.Err())
+	}
+}
+
+// alternate returns up to n elements of a and b in turn, without repetitions.
+func alternate(a, b []seed, n int) []seed {
+	var taken []seed
+	seen := make(map[string]bool)
+	for len(taken) < n && len(a)+len(b) > 0 {
+		if len(a) > 0 {
+			if !seen[a[0].addr] {
+				taken, seen[a[0].addr] = append(taken, a[0]), true
+			}
+			a = a[1:]
+		}
+		a, b = b, a
+	}
+	return taken
+}

@@ -1,0 +1,230 @@
+// Package snapshot keeps the file of Config.Snapshot. It reads the directory of
+// members, and touches neither the protocol nor the network.
+package snapshot
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+	"unicode/utf8"
+
+	"github.com/swim-go/swim/internal/atomicfile"
+	"github.com/swim-go/swim/internal/directory"
+	"github.com/swim-go/swim/internal/node/support"
+	"github.com/swim-go/swim/internal/secret"
+	"github.com/swim-go/swim/wire"
+)
+
+const (
+	// maxMembers is the maximum number of members in a snapshot. Of
+	// a larger cluster it has some: one that responds is enough to find the
+	// others.
+	maxMembers = 1024
+	// writeDelay is the time that a change waits for others before the
+	// snapshot is written, and writeInterval the minimum time between
+	// two writes. One that has failed is repeated at that interval.
+	writeDelay    = time.Second
+	writeInterval = 10 * time.Second
+)
+
+// Keeper writes the file when members change. Its content may be outdated, so
+// it is only used as a list of addresses to contact, and as a lower bound of
+// the epoch.
+type Keeper struct {
+	*support.Env
+	path      string
+	directory *directory.Directory
+
+	retries support.Retries
+	state   atomic.Pointer[State] // apart from mu, which a hung disk holds
+
+	mu      sync.Mutex
+	last    Past // as read or written last
+	failing bool
+	written string // the path of the last write
+	taken   error  // why that is not the configured one, or nil
+}
+
+// State is the result of the last write of the snapshot.
+type State struct {
+	Path string
+	// Err is why it has failed, and Taken why it went to another file.
+	Err, Taken error
+}
+
+// Read returns the usable content of the snapshot at path. now is the epoch
+// by the clock. The first write reports any problems.
+func Read(path, cluster, name string, now uint64) Past {
+	at, _ := findPlace(path, cluster, name, now)
+	at.Cluster = cluster
+	return at.Past
+}
+
+// New writes the file at once, before the new epoch is announced: if the
+// epoch was lost, the next process could use it again.
+func New(e *support.Env, d *directory.Directory, path string, p Past) *Keeper {
+	s := &Keeper{Env: e, path: path, directory: d, retries: make(support.Retries), last: p}
+	s.state.Store(new(State))
+	s.save(false)
+	return s
+}
+
+// Check returns the result of the last write. It first writes the file if that
+// write has failed or test is set, unless ctx ends.
+func (s *Keeper) Check(ctx context.Context, test bool) State {
+	if test || s.state.Load().Err != nil {
+		s.retries.Request(ctx)
+	}
+	return *s.state.Load()
+}
+
+// Members returns the names of the members by their addresses.
+func (s *Keeper) Members() map[string]string {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	names := make(map[string]string, len(s.last.Members))
+	for _, m := range slices.Backward(s.last.Members) { // the live ones are first, and win
+		names[m.Addr] = cmp.Or(m.Name, m.Addr)
+	}
+	return names
+}
+
+// Has reports whether a member has that name.
+func (s *Keeper) Has(name string) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return slices.ContainsFunc(s.last.Members, func(m pastMember) bool { return m.Name == name })
+}
+
+// Keep writes the file when members have changed, until the node closes, and
+// then once more.
+func (s *Keeper) Keep() {
+	sub := s.directory.Subscribe()
+	defer sub.Close()
+	defer s.save(false)
+	retry := func() { s.save(true) }
+	for {
+		if !s.failing { // only this goroutine changes it
+			select {
+			case <-s.Closing:
+				return
+			case <-sub.Wake():
+			case done := <-s.retries:
+				retry()
+				close(done)
+			}
+		}
+		for more := true; more; {
+			_, more = sub.Next()
+		}
+		if !s.retries.Sleep(writeDelay, s.Closing, retry) {
+			return
+		}
+		s.save(false)
+		if !s.retries.Sleep(writeInterval-writeDelay, s.Closing, retry) {
+			return
+		}
+	}
+}
+
+// save writes the file if something has changed, or always is set. A failure
+// does not stop the node: it is counted, and logged once until a write
+// succeeds.
+func (s *Keeper) save(always bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	p := s.present()
+	if p.equal(&s.last) && !s.failing && !always {
+		return
+	}
+	s.last = p
+	err := s.write()
+	s.state.Store(&State{secret.HidePath(s.path), err, s.taken})
+	switch {
+	case err == nil && s.failing:
+		s.Log.Info("writing the snapshot works again", "path", s.written)
+	case err == nil || s.failing:
+	case errors.Is(err, errNoSnapshot):
+		s.Log.Error("running without the snapshot: another file is at its path, and stays as it is", "path", s.path, "error", err,
+			"remedy", "set Config.Snapshot to a path that nothing else uses")
+	default:
+		s.Log.Warn("writing the snapshot failed", "path", secret.HidePath(s.path), "error", err)
+	}
+	if s.failing = err != nil; s.failing {
+		s.Counters.SnapshotErrors.Add(1)
+	} else {
+		s.Counters.Snapshots.Add(1)
+	}
+}
+
+// write writes s.last to the place that this node may use.
+func (s *Keeper) write() error {
+	at, err := findPlace(s.path, s.last.Cluster, s.last.Name, s.last.Epoch)
+	if err != nil {
+		return err
+	}
+	if len(s.last.Members) == 0 { // the file may not have been readable at the start
+		s.last.Members = at.Members
+	}
+	aside := ""
+	if at.damage != nil {
+		if aside, err = atomicfile.SetAside(at.path); err != nil {
+			return errors.Join(at.damage, err)
+		}
+	}
+	if err := s.last.write(at.path); err != nil {
+		return errors.Join(at.damage, at.taken, err)
+	}
+	if at.damage != nil {
+		s.Log.Warn("set a damaged snapshot aside", "path", at.path, "kept", aside, "recovered", len(at.Members), "error", at.damage)
+	}
+	if at.taken != nil && at.path != s.written {
+		s.Log.Error("the snapshot belongs to another node, and stays as it is", "path", s.path, "error", at.taken, "using", at.path,
+			"remedy", "correct the cluster, name or path; if the change is intended, move the file in use to that path")
+	}
+	if s.written, s.taken = at.path, nil; at.taken != nil {
+		s.taken = fmt.Errorf("%w; using %s", at.taken, at.path)
+	}
+	return nil
+}
+
+// present returns the content of the next snapshot: the live members, and after
+// them the failed ones, which are the ones to look for if this part of the
+// network was cut off. If no other member is alive, the previous members stay.
+func (s *Keeper) present() Past {
+	self := s.directory.Local()
+	p := Past{Cluster: s.last.Cluster, Name: self.Name, Epoch: self.Epoch, Members: s.last.Members}
+	if live := s.others(wire.Alive, wire.Suspect); len(live) > 0 {
+		p.Members = someOf(live, maxMembers)
+		p.Members = append(p.Members, someOf(s.others(wire.Failed), maxMembers-len(p.Members))...)
+	}
+	return p
+}
+
+// others returns the other members in any of the states, except those with an
+// address that the file cannot hold.
+func (s *Keeper) others(states ...wire.State) (others []wire.Member) {
+	for _, m := range s.directory.List() {
+		if m.Name != s.directory.Self() && slices.Contains(states, m.State) && utf8.ValidString(m.Addr) {
+			others = append(others, m)
+		}
+	}
+	return others
+}
+
+// someOf returns up to n of the members, from the whole list: members with
+// similar names are often in the same rack, and fail together.
+func someOf(members []wire.Member, n int) []pastMember {
+	n = min(n, len(members))
+	some := make([]pastMember, n)
+	for i := range some {
+		m := &members[i*len(members)/n]
+		some[i] = pastMember{Name: m.Name, Addr: m.Addr, Epoch: m.Epoch}
+	}
+	return some
+}

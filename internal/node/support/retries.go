@@ -1,0 +1,49 @@
+package support
+
+import (
+	"context"
+	"time"
+)
+
+// Retries lets other goroutines ask one to repeat its periodic work now.
+type Retries chan chan<- struct{}
+
+// Request asks for a retry, and waits until that or ctx has ended. A goroutine
+// that is busy or has ended only costs that time.
+func (r Retries) Request(ctx context.Context) {
+	done := make(chan struct{})
+	select {
+	case r <- done:
+	case <-ctx.Done():
+		return
+	}
+	select {
+	case <-done:
+	case <-ctx.Done():
+	}
+}
+
+// minRetryPause is the minimum time between two retries.
+const minRetryPause = 100 * time.Millisecond
+
+// Sleep waits for d, and calls retry for each request meanwhile. It returns
+// false if closing was closed first.
+func (r Retries) Sleep(d time.Duration, closing <-chan struct{}, retry func()) bool {
+	timer := time.NewTimer(d)
+	defer timer.Stop()
+	for last := (time.Time{}); ; {
+		select {
+		case <-timer.C:
+			return true
+		case <-closing:
+			return false
+		case done := <-r:
+			if pause := minRetryPause - time.Since(last); pause > 0 && !Sleep(pause, closing) {
+				return false
+			}
+			retry()
+			last = time.Now()
+			close(done)
+		}
+	}
+}

@@ -104,9 +104,7 @@ func serveJob(name string, o *report.Options) error {
 
 // adder returns a function that adds the rows of a cluster of n nodes.
 func (j job) adder(r *report.Report, experiment string, n int) peer.Add {
-	return func(metric string, value float64, unit string) {
-		r.Add(report.Row{Experiment: experiment, Setting: peer.Setting(j.library, peer.Loopback(), n), Metric: metric, Value: value, Unit: unit})
-	}
+	return r.Adder(experiment, peer.Setting(j.library, peer.Loopback(), n))
 }
 
 // gather returns a cluster in which all see all, and the time that this took.

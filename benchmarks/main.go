@@ -19,12 +19,10 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"os/signal"
 	"runtime"
 	"slices"
 	"strings"
 	"sync"
-	"syscall"
 	"time"
 
 	"github.com/swim-go/swim/benchmarks/internal/detect"
@@ -59,9 +57,7 @@ func main() {
 		return
 	}
 	detect.EnterNetwork()
-	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGINT, syscall.SIGTERM)
-	defer stop()
-	if err := run(ctx, o); err != nil {
+	if err := run(report.Context(), o); err != nil {
 		report.Exit(err)
 	}
 }

@@ -190,9 +190,9 @@ func collect(conn net.PacketConn) (packets, bytes int, err error) {
 }
 
 func (p *plan) addFactor(r *report.Report, name string, request, packets, bytes int) {
-	setting := amplification + ", " + name
-	p.add(r, setting, "request", float64(request), "B")
-	p.add(r, setting, "answers", float64(packets), "")
-	p.add(r, setting, "answers together", float64(bytes), "B")
-	p.add(r, setting, "factor", float64(bytes)/float64(request), "")
+	add := p.adder(r, amplification+", "+name)
+	add("request", float64(request), "B")
+	add("answers", float64(packets), "")
+	add("answers together", float64(bytes), "B")
+	add("factor", float64(bytes)/float64(request), "")
 }

@@ -45,7 +45,7 @@ func overTLS(name string) (swim.Transport, error) {
 // silentConnections keeps plan.streams connections open that send nothing, from
 // a few hosts, and replaces those that are closed.
 func silentConnections(ctx context.Context, p *plan, v *victim) error {
-	return v.holders(ctx, p.streams, func(i int) {
+	return v.holders(ctx, p.streams, reopen, func(i int) {
 		if conn, end := v.dialFrom(ctx, i%hosts); conn != nil {
 			defer end()
 			_, _ = conn.Read(make([]byte, 1))
@@ -57,7 +57,7 @@ func silentConnections(ctx context.Context, p *plan, v *victim) error {
 // open. Half of them are never complete.
 func unopenedFrames(ctx context.Context, _ *plan, v *victim) error {
 	noise := make([]byte, unopenedBytes)
-	return v.holders(ctx, unopenedStreams, func(i int) {
+	return v.holders(ctx, unopenedStreams, reopen, func(i int) {
 		conn, end := v.dialFrom(ctx, i%hosts)
 		if conn == nil {
 			return
@@ -74,8 +74,8 @@ func unopenedFrames(ctx context.Context, _ *plan, v *victim) error {
 	})
 }
 
-// holders calls hold in n goroutines, again and again, until ctx ends.
-func (v *victim) holders(ctx context.Context, n int, hold func(i int)) error {
+// holders calls hold in n goroutines, again after each pause, until ctx ends.
+func (v *victim) holders(ctx context.Context, n int, pause time.Duration, hold func(i int)) error {
 	var all sync.WaitGroup
 	for i := range n {
 		all.Go(func() {
@@ -83,7 +83,7 @@ func (v *victim) holders(ctx context.Context, n int, hold func(i int)) error {
 			defer v.own.Add(-1)
 			for ctx.Err() == nil {
 				hold(i)
-				rest(ctx, reopen)
+				rest(ctx, pause)
 			}
 		})
 	}
@@ -94,12 +94,18 @@ func (v *victim) holders(ctx context.Context, n int, hold func(i int)) error {
 // dialFrom opens a connection from one of the attacker's hosts. It returns nil
 // if that fails. Systems other than Linux have one host on loopback.
 func (v *victim) dialFrom(ctx context.Context, host int) (conn net.Conn, end func()) {
-	dialer := net.Dialer{LocalAddr: &net.TCPAddr{IP: net.ParseIP(fmt.Sprintf("127.0.1.%d", 1+host))}}
-	conn, err := dialer.DialContext(ctx, "tcp", v.addr)
+	if conn, end = v.dial(ctx, &net.TCPAddr{IP: net.ParseIP(fmt.Sprintf("127.0.1.%d", 1+host))}); conn != nil {
+		return conn, end
+	}
+	return v.dial(ctx, nil)
+}
+
+// dial opens a connection that closes when ctx ends, or returns nil. from is
+// nil for any local address.
+func (v *victim) dial(ctx context.Context, from net.Addr) (conn net.Conn, end func()) {
+	conn, err := (&net.Dialer{LocalAddr: from}).DialContext(ctx, "tcp", v.addr)
 	if err != nil {
-		if conn, err = new(net.Dialer).DialContext(ctx, "tcp", v.addr); err != nil {
-			return nil, nil
-		}
+		return nil, nil
 	}
 	v.did.Add(1)
 	stop := context.AfterFunc(ctx, func() { _ = conn.Close() })

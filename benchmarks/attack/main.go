@@ -20,8 +20,6 @@ import (
 	"errors"
 	"flag"
 	"fmt"
-	"os/signal"
-	"syscall"
 	"time"
 
 	"github.com/swim-go/swim/benchmarks/internal/progress"
@@ -53,9 +51,7 @@ func main() {
 	if err := p.check(); err != nil {
 		report.Exit(err)
 	}
-	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGINT, syscall.SIGTERM)
-	defer stop()
-	if err := p.run(ctx, o, report.New(o)); err != nil {
+	if err := p.run(report.Context(), o, report.New(o)); err != nil {
 		report.Exit(err)
 	}
 }

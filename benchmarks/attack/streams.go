@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/binary"
 	"io"
-	"net"
 	"sync"
 	"time"
 )
@@ -26,32 +25,17 @@ const (
 // frame that never ends.
 func slowStreams(interval time.Duration) func(context.Context, *plan, *victim) error {
 	return func(ctx context.Context, p *plan, v *victim) error {
-		var holders sync.WaitGroup
-		for range p.streams {
-			holders.Go(func() {
-				v.own.Add(1)
-				defer v.own.Add(-1)
-				for ctx.Err() == nil {
-					hold(ctx, v, interval)
-					rest(ctx, again)
-				}
-			})
-		}
-		holders.Wait()
-		return nil
+		return v.holders(ctx, p.streams, again, func(int) { hold(ctx, v, interval) })
 	}
 }
 
 // hold opens one stream and keeps it until the victim closes it or ctx ends.
 func hold(ctx context.Context, v *victim, interval time.Duration) {
-	var dialer net.Dialer
-	conn, err := dialer.DialContext(ctx, "tcp", v.addr)
-	if err != nil {
+	conn, end := v.dial(ctx, nil)
+	if conn == nil {
 		return
 	}
-	v.did.Add(1)
-	defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
-	defer conn.Close()
+	defer end()
 	if interval == 0 {
 		_, _ = io.Copy(io.Discard, conn)
 		return
@@ -102,14 +86,11 @@ func joinStreams(ctx context.Context, _ *plan, v *victim) error {
 }
 
 func askOnce(ctx context.Context, v *victim, frame []byte) {
-	var dialer net.Dialer
-	conn, err := dialer.DialContext(ctx, "tcp", v.addr)
-	if err != nil {
+	conn, end := v.dial(ctx, nil)
+	if conn == nil {
 		return
 	}
-	v.did.Add(1)
-	defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
-	defer conn.Close()
+	defer end()
 	if _, err := conn.Write(frame); err == nil {
 		_, _ = io.Copy(io.Discard, conn)
 	}

@@ -127,7 +127,7 @@ func (p *plan) trial(ctx context.Context, r *report.Report, a *attack) error {
 	rest(ctx, calm)
 
 	spent := during.Since(&before)
-	add := func(metric string, value float64, unit string) { p.add(r, a.name, metric, value, unit) }
+	add := p.adder(r, a.name)
 	add("attack", lasted.Seconds(), "s")
 	add("packets sent or streams opened", float64(did), "")
 	add("and a second", float64(did)/lasted.Seconds(), "/s")
@@ -215,6 +215,6 @@ func joinThrough(ctx context.Context, through string, s *peer.Swim) (nodes []*sw
 // rest returns after d, or when ctx ends.
 func rest(ctx context.Context, d time.Duration) { _ = peer.Wait(ctx, d) }
 
-func (p *plan) add(r *report.Report, name, metric string, value float64, unit string) {
-	r.Add(report.Row{Experiment: "attack", Setting: fmt.Sprintf("%s, n=%d", name, p.nodes), Metric: metric, Value: value, Unit: unit})
+func (p *plan) adder(r *report.Report, name string) peer.Add {
+	return r.Adder("attack", fmt.Sprintf("%s, n=%d", name, p.nodes))
 }

@@ -17,9 +17,7 @@ import (
 	"errors"
 	"flag"
 	"fmt"
-	"os/signal"
 	"slices"
-	"syscall"
 	"time"
 
 	"github.com/swim-go/swim/benchmarks/internal/progress"
@@ -43,10 +41,8 @@ func main() {
 	flag.IntVar(&f.rate, "rate", 0, "broadcasts a `second` of real nodes; 0 begins with 125 and doubles as long as the machine has capacity")
 	flag.StringVar(&f.transport, "transport", "", "`network` of real nodes, memory or udp; both in turn if empty")
 	o := report.Parse("contract", "simulator", "relay", "real")
-	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGINT, syscall.SIGTERM)
-	defer stop()
 	b := &bench{o, report.New(o)}
-	err := f.run(ctx, b)
+	err := f.run(report.Context(), b)
 	if b.Flush(); err != nil {
 		report.Exit(err)
 	}

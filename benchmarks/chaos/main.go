@@ -12,10 +12,10 @@ import (
 	"fmt"
 	"os"
 	"runtime"
-	"sync"
 	"sync/atomic"
 	"time"
 
+	"github.com/swim-go/swim/benchmarks/internal/progress"
 	"github.com/swim-go/swim/benchmarks/internal/report"
 	"github.com/swim-go/swim/internal/sim"
 )
@@ -45,35 +45,23 @@ func run(r *report.Report, first, seeds uint64) uint64 {
 	defer r.Progress.Stop()
 	r.Progress.Expect(time.Duration(seeds) * seedTime / time.Duration(runtime.NumCPU()))
 	r.Progress.Now("seeds %d to %d", first, first+seeds-1)
-	ended, errs := r.Progress.Steps(int(seeds)), r.Progress.Above(os.Stderr)
-	var (
-		workers             sync.WaitGroup
-		next, judged, fails atomic.Uint64
-	)
+	errs := r.Progress.Above(os.Stderr)
+	var judged, fails atomic.Uint64
 	begin := time.Now()
-	for range runtime.NumCPU() {
-		workers.Go(func() {
-			for i := next.Add(1) - 1; i < seeds; i = next.Add(1) - 1 {
-				n, err := sim.Chaos(first + i)
-				judged.Add(uint64(n))
-				if err != nil && fails.Add(1) <= maxShown {
-					fmt.Fprintf(errs, "seed %d: %v\nreplay with: go run ./chaos -seed %d -seeds 1\n", first+i, err, first+i)
-				}
-				ended()
-			}
-		})
-	}
-	workers.Wait()
+	progress.Parallel(r.Progress, int(seeds), func(i int) {
+		seed := first + uint64(i)
+		n, err := sim.Chaos(seed)
+		judged.Add(uint64(n))
+		if err != nil && fails.Add(1) <= maxShown {
+			fmt.Fprintf(errs, "seed %d: %v\nreplay with: go run ./chaos -seed %d -seeds 1\n", seed, err, seed)
+		}
+	})
 	r.Title("chaos, seeds %d to %d", first, first+seeds-1)
-	for _, row := range []report.Row{
-		{Metric: "runs", Value: float64(seeds)},
-		{Metric: "changes of belief judged", Value: float64(judged.Load())},
-		{Metric: "runs with a violation or without agreement", Value: float64(fails.Load())},
-		{Metric: "time", Value: time.Since(begin).Seconds(), Unit: "s"},
-	} {
-		row.Experiment, row.Setting = "chaos", fmt.Sprintf("%d seeds", seeds)
-		r.Add(row)
-	}
+	add := r.Adder("chaos", fmt.Sprintf("%d seeds", seeds))
+	add("runs", float64(seeds), "")
+	add("changes of belief judged", float64(judged.Load()), "")
+	add("runs with a violation or without agreement", float64(fails.Load()), "")
+	add("time", time.Since(begin).Seconds(), "s")
 	r.Flush()
 	return fails.Load()
 }

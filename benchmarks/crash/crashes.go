@@ -22,9 +22,7 @@ func (b *bench) crashesOf(ctx context.Context, how string, fault detect.Fault, t
 	if err != nil {
 		return err
 	}
-	add := func(metric string, value float64, unit string) {
-		b.Add(report.Row{Experiment: "crash", Setting: b.setting(library, how), Metric: metric, Value: value, Unit: unit})
-	}
+	add := b.Adder("crash", b.setting(library, how))
 	if len(t.All) > 0 {
 		add("first member, fastest crash", slices.Min(t.All).Seconds(), "s")
 		add("half of the members", report.Quantile(t.All, 0.5).Seconds(), "s")

@@ -20,11 +20,9 @@ import (
 	"flag"
 	"fmt"
 	"math/rand/v2"
-	"os/signal"
 	"runtime"
 	"slices"
 	"strings"
-	"syscall"
 	"time"
 
 	"github.com/swim-go/swim/benchmarks/internal/detect"
@@ -122,10 +120,8 @@ func main() {
 		report.Exit(err)
 	}
 	b.rng = rand.New(rand.NewPCG(b.Seed, 1))
-	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGINT, syscall.SIGTERM)
-	defer stop()
 	b.Report = report.New(b.Options)
-	err := b.run(ctx)
+	err := b.run(report.Context())
 	b.Progress.Stop()
 	if err != nil {
 		report.Exit(err)

@@ -105,9 +105,7 @@ func (t *trial) run(ctx context.Context) (err error) {
 
 func (t *trial) report(r *report.Report) {
 	setting := fmt.Sprintf("cut of %v, remembered for %v", t.cut, t.forgetAfter)
-	add := func(metric string, value float64, unit string) {
-		r.Add(report.Row{Experiment: "namespaces", Setting: setting, Metric: metric, Value: value, Unit: unit})
-	}
+	add := r.Adder("namespaces", setting)
 	add("one cluster, by seeds alone, after", t.formed.Seconds(), "s")
 	add("the others hold it for failed after", t.detected.Seconds(), "s")
 	add("one cluster again after", t.healed.Seconds(), "s")

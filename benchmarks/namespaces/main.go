@@ -15,12 +15,9 @@
 package main
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"os"
-	"os/signal"
-	"syscall"
 
 	"github.com/swim-go/swim/benchmarks/internal/harness"
 	"github.com/swim-go/swim/benchmarks/internal/report"
@@ -36,8 +33,7 @@ const (
 var errUnsupported = errors.New("cannot create network namespaces")
 
 func main() {
-	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGINT, syscall.SIGTERM)
-	defer stop()
+	ctx := report.Context()
 	var err error
 	switch harness.Role() {
 	case labRole:

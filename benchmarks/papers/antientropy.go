@@ -148,7 +148,7 @@ func equalTables(x, y *sim.Node) bool {
 }
 
 func compareOnce(b *bench, n, d int, streams bool) {
-	t := newTables(2, 1, streams, b.seed(18, n, d))
+	t := newTables(2, 1, streams, b.SeedOf(18, n, d))
 	x, y := t.Nodes()[0], t.Nodes()[1]
 	t.differ(x, y, n, d)
 	t.bytes, t.claims, t.questions = 0, 0, 0
@@ -198,7 +198,7 @@ func btoi(b bool) int {
 const comparers = 32
 
 func steadyComparisons(b *bench, n int) {
-	t := newTables(comparers, comparers, true, b.seed(18, n))
+	t := newTables(comparers, comparers, true, b.SeedOf(18, n))
 	rows := make([]wire.Update, 0, n)
 	for i := range n - comparers {
 		rows = append(rows, invented(i, 0))

@@ -31,7 +31,7 @@ func bootstrap(b *bench) {
 			sizes int
 		}
 		for i, r := range progress.Each(b.Progress, points, func(p point) result {
-			all, sizes := joinAtOnce(c.rules, p.n, b.seed(12, p.n))
+			all, sizes := joinAtOnce(c.rules, p.n, b.SeedOf(12, p.n))
 			return result{all, sizes}
 		}) {
 			setting := fmt.Sprintf("%s, N=%d", c.name, points[i].n)

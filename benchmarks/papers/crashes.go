@@ -23,7 +23,7 @@ func crashes(b *bench) {
 	b.Note("packets alone. Rapid's figures are of 1000 processes on 100 virtual machines, with the encodings of memberlist and Rapid. Its paper does not")
 	b.Note("give the time of the crash, so its 2 s for memberlist are from the first change of a view to the last.")
 	list := contenders()
-	for i, r := range progress.Each(b.Progress, list, func(c configuration) removal { return removeCrashed(c.rules, n, crashed, b.seed(13)) }) {
+	for i, r := range progress.Each(b.Progress, list, func(c configuration) removal { return removeCrashed(c.rules, n, crashed, b.SeedOf(13)) }) {
 		add := func(metric string, value float64, unit, reference, source string) {
 			b.Add(row("E13", fmt.Sprintf("%s, N=%d", list[i].name, n), metric, value, unit, reference, source))
 		}

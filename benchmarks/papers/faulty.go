@@ -69,7 +69,7 @@ func faultyInput(b *bench) {
 			}
 		}
 	}
-	for i, v := range progress.Each(b.Progress, runs, func(r run) views { return watchFaulty(r.rules, &r.weather, n, faulty, b.seed(14)) }) {
+	for i, v := range progress.Each(b.Progress, runs, func(r run) views { return watchFaulty(r.rules, &r.weather, n, faulty, b.SeedOf(14)) }) {
 		r := &runs[i]
 		setting := r.configuration.name + ", " + r.weather.name
 		add := func(metric string, value float64, unit, reference string) {

@@ -135,7 +135,7 @@ func (g *grid) threshold(b *bench, p rules) (runs []*anomalies) {
 	for rep := range g.reps {
 		for _, c := range g.stalled {
 			for _, d := range g.stalls {
-				runs = append(runs, &anomalies{rules: p, members: members, stalled: c, stall: d, seed: b.seed(8, rep, c, int(d))})
+				runs = append(runs, &anomalies{rules: p, members: members, stalled: c, stall: d, seed: b.SeedOf(8, rep, c, int(d))})
 			}
 		}
 	}
@@ -166,7 +166,7 @@ func (g *grid) interval(b *bench, p rules, v variant) (runs []*anomalies) {
 				for _, i := range g.normals {
 					runs = append(runs, &anomalies{
 						rules: p, members: members, stalled: c, stall: d, normal: i, variant: v,
-						seed: b.seed(7, rep, c, int(d), int(i)),
+						seed: b.SeedOf(7, rep, c, int(d), int(i)),
 					})
 				}
 			}

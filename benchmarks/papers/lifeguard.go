@@ -35,7 +35,6 @@ type outcome struct {
 	falsePositivesHealthy int // the part of them declared by members that did not stall
 	first, full           []time.Duration
 	packets, bytes        uint64
-	byKind                [32]uint64
 	nodeSeconds           float64
 }
 
@@ -109,9 +108,6 @@ func (a *anomalies) run() outcome {
 	}
 	after, o := total(s), &w.outcome
 	o.packets, o.bytes = after.Packets-before.Packets+after.Streams-before.Streams, after.PacketBytes-before.PacketBytes+after.StreamBytes-before.StreamBytes
-	for k := range o.byKind {
-		o.byKind[k] = after.ByKind[k] - before.ByKind[k]
-	}
 	o.nodeSeconds = (s.Now() - w.begin).Seconds() * float64(a.members)
 	return *o
 }

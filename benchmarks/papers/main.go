@@ -13,6 +13,7 @@ package main
 
 import (
 	"flag"
+	"runtime/debug"
 	"slices"
 	"strings"
 	"time"
@@ -67,8 +68,12 @@ func (b *bench) takes(f family) time.Duration {
 	return pick(b, f.quick, f.full)
 }
 
+// memoryLimit is the memory limit of the runtime, enough for the largest cluster. Near
+// it the garbage collector runs more often.
+const memoryLimit = 7 << 30
+
 func main() {
-	limitMemory()
+	debug.SetMemoryLimit(memoryLimit)
 	reps := flag.Int("reps", 1, "repetitions of each point of Lifeguard's grids; the paper has 10")
 	thin := flag.Int("thin", 1, "take only each such interval of Lifeguard's Interval grid, and 1/thin of the time")
 	own := flag.Bool("own", false, "run only swim in Lifeguard's grids, not the configurations of the paper")
@@ -96,15 +101,4 @@ func pick[T any](b *bench, small, full T) T {
 		return small
 	}
 	return full
-}
-
-// seed returns the seed of a run, from the seed of the command and the parameters of
-// the run.
-func (b *bench) seed(parts ...int) uint64 {
-	h := b.Seed
-	for _, p := range parts {
-		h = (h ^ uint64(p)) * 0x9e3779b97f4a7c15
-		h ^= h >> 29
-	}
-	return h
 }

@@ -47,7 +47,7 @@ func partition(b *bench) {
 		}, nil) {
 			c.members, c.length = n, length
 			mergers := make([]merger, trials)
-			progress.Parallel(b.Progress, trials, func(i int) { mergers[i] = cutAndHeal(&c, b.seed(17, i)) })
+			progress.Parallel(b.Progress, trials, func(i int) { mergers[i] = cutAndHeal(&c, b.SeedOf(17, i)) })
 			printMergers(b, &c, mergers)
 			b.Flush()
 		}

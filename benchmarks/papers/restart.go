@@ -36,7 +36,7 @@ func restart(b *bench) {
 	b.Note("tables are equal and true, checked every 100 ms for at most %v. Times are from the crash, and the worst of %d seeds.", restartPatience, trials)
 	for c := range progress.Parts(b.Progress, []massCrash{{n / 2, true}, {n - restartSeeds, true}, {n / 2, false}}, nil) {
 		ends := make([]remains, trials)
-		progress.Parallel(b.Progress, trials, func(i int) { ends[i] = c.run(core.LAN(), n, b.seed(170, i)) })
+		progress.Parallel(b.Progress, trials, func(i int) { ends[i] = c.run(core.LAN(), n, b.SeedOf(170, i)) })
 		printRemains(b, c, n, ends)
 	}
 }

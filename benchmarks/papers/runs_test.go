@@ -94,12 +94,12 @@ func TestSyncInterval(t *testing.T) {
 }
 
 func TestMachineFigures(t *testing.T) {
-	before := cpuTime()
+	before := gauge.CPU()
 	sum := 0
 	for i := range 100_000_000 {
 		sum += i
 	}
-	if used := cpuTime() - before; used <= 0 || used > time.Minute || sum == 0 {
+	if used := gauge.CPU() - before; used <= 0 || used > time.Minute || sum == 0 {
 		t.Errorf("a hundred million additions take %v", used)
 	}
 	if peak := gauge.PeakBytes(); peak < 1<<20 || peak > 1<<40 {

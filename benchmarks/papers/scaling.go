@@ -42,14 +42,14 @@ func scale(b *bench, n int) {
 	add := func(metric string, value float64, unit, reference, source string) {
 		b.Add(row("E20", setting, metric, value, unit, reference, source))
 	}
-	began := cpuTime()
-	s := newCluster(ours(core.LAN()), n, b.seed(20, n))
-	formed := cpuTime()
+	began := gauge.CPU()
+	s := newCluster(ours(core.LAN()), n, b.SeedOf(20, n))
+	formed := gauge.CPU()
 	s.Run(firstSyncs)
-	before, settled := total(s), cpuTime()
+	before, settled := total(s), gauge.CPU()
 	window := syncInterval(n)
 	s.Run(s.Now() + window)
-	speed := float64(window) / float64(cpuTime()-settled)
+	speed := float64(window) / float64(gauge.CPU()-settled)
 	after := total(s)
 	perMember := window.Seconds() * float64(n)
 	add("packets per member", float64(after.Packets+after.Streams-before.Packets-before.Streams)/perMember, "/s", "", "")
@@ -78,7 +78,7 @@ func scale(b *bench, n int) {
 	add("a crash is declared by the first", report.Mean(firsts)/1e9, "s", fmt.Sprintf("%.1f", 5*math.Log10(x)+2.02), "Lifeguard, model")
 	add("a crash is known to all", report.Mean(lasts)/1e9, "s", "", "")
 	add("simulated, times real time, nothing changes", speed, "", "> 1", "aim")
-	add("simulated, times real time, all of it", float64(s.Now())/float64(cpuTime()-formed), "", "> 1", "aim")
+	add("simulated, times real time, all of it", float64(s.Now())/float64(gauge.CPU()-formed), "", "> 1", "aim")
 	add("to start all and let them know each other", (formed - began).Seconds(), "s", "", "")
 	add("memory, peak", gauge.PeakBytes()/(1<<30), "GiB", "<= 8", "aim")
 }

@@ -36,7 +36,7 @@ func sensitivity(b *bench) {
 		}
 	}
 	for i, conflicts := range progress.Each(b.Progress, cuts, func(c cut) int {
-		return c.conflicts((n-c.failed)*reps, b.seed(16, c.high, c.low, c.failed))
+		return c.conflicts((n-c.failed)*reps, b.SeedOf(16, c.high, c.low, c.failed))
 	}) {
 		c := cuts[i]
 		setting := fmt.Sprintf("H=%d, L=%d, F=%d", c.high, c.low, c.failed)

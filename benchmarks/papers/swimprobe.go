@@ -39,7 +39,7 @@ func swimLoad(b *bench) {
 	points = slices.DeleteFunc(points, func(p point) bool { return p.n > b.largest || b.Quick && p.n > 128 })
 	type counts struct{ sent, received []float64 }
 	for i, c := range progress.Each(nil, points, func(p point) (c counts) {
-		s := newCluster(swim2002(1, asPublished), p.n, b.seed(1, p.n))
+		s := newCluster(swim2002(1, asPublished), p.n, b.SeedOf(1, p.n))
 		s.Run(s.Now() + 30*period)
 		for range 40 {
 			before := make([][2]uint64, p.n)
@@ -83,7 +83,7 @@ func swimDetection(b *bench) {
 	}
 	type times struct{ pinged, suspected []float64 }
 	results := progress.Each(nil, list, func(x batch) (t times) {
-		s := newCluster(swim2002(1, forever), x.n, b.seed(2, x.n, x.part))
+		s := newCluster(swim2002(1, forever), x.n, b.SeedOf(2, x.n, x.part))
 		for range detectionTrials(b, x.n) / batchesOf(x.n) {
 			s.Run(s.Now() + 15*period + time.Duration(s.Rand().Int64N(int64(period))))
 			pinged, suspected := cutOff(s, s.Nodes()[s.Rand().IntN(x.n)])
@@ -166,7 +166,7 @@ func swimMistakes(b *bench) {
 	periods := pick(b, 100, 1000)
 	type result struct{ failed, probes int }
 	for i, r := range progress.Each(b.Progress, points, func(p point) (r result) {
-		s := newCluster(swim2002(p.k, forever), 100, b.seed(5, p.k, int(100*p.loss)))
+		s := newCluster(swim2002(p.k, forever), 100, b.SeedOf(5, p.k, int(100*p.loss)))
 		s.Net.Loss = p.loss
 		s.Run(s.Now() + time.Duration(periods)*period)
 		for _, n := range s.Nodes() {
@@ -192,7 +192,7 @@ func swimRoundRobin(b *bench) {
 	b.Note("A member joins every fifth period until the cluster has doubled. The bound is 2n-1 periods, where n is the final number of other members.")
 	sizes := pick(b, []int{8, 16}, []int{8, 16, 32, 64})
 	for i, longest := range progress.Each(b.Progress, sizes, func(n int) (longest time.Duration) {
-		s := newCluster(swim2002(1, asPublished), n, b.seed(6, n))
+		s := newCluster(swim2002(1, asPublished), n, b.SeedOf(6, n))
 		type pair struct{ from, to string }
 		last := make(map[pair]time.Duration)
 		s.OnPacket = func(from *sim.Node, p *core.Packet) {

@@ -36,7 +36,7 @@ func swimInfection(b *bench) {
 		missed        int
 	}
 	for i, r := range progress.Each(nil, points, func(p point) (r result) {
-		s := newCluster(swim2002(1, asPublished), p.n, b.seed(3, p.n))
+		s := newCluster(swim2002(1, asPublished), p.n, b.SeedOf(3, p.n))
 		for trial := range trials {
 			s.Run(s.Now() + 20*period + time.Duration(s.Rand().Int64N(int64(period))))
 			meta, begin := fmt.Sprint(trial), s.Now()
@@ -88,7 +88,7 @@ func swimLoss(b *bench) {
 	}, nil) {
 		sizes := make([]float64, runs)
 		progress.Parallel(b.Progress, runs, func(i int) {
-			sizes[i] = float64(lossyJoins(c.suspicion, b.seed(4, i), c.joins))
+			sizes[i] = float64(lossyJoins(c.suspicion, b.SeedOf(4, i), c.joins))
 		})
 		mean, deviation := spread(sizes)
 		b.Add(row("E4", c.name, "group size, mean", mean, "", c.reference, "Figure 4"))

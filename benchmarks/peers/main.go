@@ -20,12 +20,10 @@ import (
 	"flag"
 	"fmt"
 	"math/rand/v2"
-	"os/signal"
 	"runtime"
 	"slices"
 	"strconv"
 	"strings"
-	"syscall"
 	"time"
 
 	"github.com/swim-go/swim/benchmarks/internal/micro"
@@ -103,11 +101,9 @@ func main() {
 	if b.least < 2 || b.most < 0 {
 		report.Exit(fmt.Errorf("-least and -most: from %d to %d nodes make no cluster", b.least, b.most))
 	}
-	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGINT, syscall.SIGTERM)
-	defer stop()
 	b.Report = report.New(b.Options)
 	b.rng = rand.New(rand.NewPCG(b.Seed, 1))
-	if err := b.run(ctx); err != nil {
+	if err := b.run(report.Context()); err != nil {
 		report.Exit(err)
 	}
 }

@@ -68,10 +68,7 @@ func (l *ladder) climb(ctx context.Context, r *report.Report) error {
 
 // rung runs one size, and returns the reason if it is too large.
 func (l *ladder) rung(ctx context.Context, r *report.Report, n int) (string, error) {
-	add := func(metric string, value float64, unit string) {
-		setting := fmt.Sprintf("largest, %s, n=%d", l.transport, n)
-		r.Add(report.Row{Experiment: "scale", Setting: setting, Metric: metric, Value: value, Unit: unit})
-	}
+	add := r.Adder("scale", fmt.Sprintf("largest, %s, n=%d", l.transport, n))
 	heap := gauge.HeapBytes()
 	c, err := peer.Start(ctx, &peer.Swim{Listen: l.network()}, peer.Loopback(), n)
 	if err != nil {

@@ -13,6 +13,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"flag"
@@ -37,9 +38,7 @@ func main() {
 	flag.BoolVar(&f.simulator, "simulator", false, "measure the cost of a node in the simulator")
 	flag.DurationVar(&f.limit, "limit", 0, "maximum time of -largest for each network; by default 5m, or 30s with -quick")
 	o := report.Parse()
-	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGINT, syscall.SIGTERM)
-	defer stop()
-	if err := f.run(ctx, o); err != nil {
+	if err := f.run(report.Context(), o); err != nil {
 		report.Exit(err)
 	}
 }
@@ -68,14 +67,14 @@ func (f *flags) run(ctx context.Context, o *report.Options) error {
 	switch {
 	case f.simulator:
 		signal.Reset(syscall.SIGINT, syscall.SIGTERM) // there is nothing to clean up
-		simulate(r, o, or(f.nodes, pick(o.Quick, 500, 2000)), f.idle)
+		simulate(r, o, cmp.Or(f.nodes, pick(o.Quick, 500, 2000)), f.idle)
 		return nil
 	case f.largest:
-		limit := or(f.limit, pick(o.Quick, 30*time.Second, 5*time.Minute))
+		limit := cmp.Or(f.limit, pick(o.Quick, 30*time.Second, 5*time.Minute))
 		for name := range progress.Parts(r.Progress, names, func(string) time.Duration { return limit }) {
 			l := ladder{
-				transport: name, network: func() peer.Listen { return network(name, o.Seed) }, least: 32, most: or(f.nodes, pick(o.Quick, 64, 2048)),
-				idle: or(f.idle, pick(o.Quick, 5*time.Second, 20*time.Second)), limit: limit,
+				transport: name, network: func() peer.Listen { return network(name, o.Seed) }, least: 32, most: cmp.Or(f.nodes, pick(o.Quick, 64, 2048)),
+				idle: cmp.Or(f.idle, pick(o.Quick, 5*time.Second, 20*time.Second)), limit: limit,
 			}
 			if err := l.climb(ctx, r); err != nil {
 				return err
@@ -83,7 +82,7 @@ func (f *flags) run(ctx context.Context, o *report.Options) error {
 		}
 		return nil
 	}
-	return measure(ctx, r, names[0], network(names[0], o.Seed), or(f.nodes, pick(o.Quick, 32, 128)), or(f.idle, pick(o.Quick, 10*time.Second, 2*time.Minute)))
+	return measure(ctx, r, names[0], network(names[0], o.Seed), cmp.Or(f.nodes, pick(o.Quick, 32, 128)), cmp.Or(f.idle, pick(o.Quick, 10*time.Second, 2*time.Minute)))
 }
 
 func pick[T any](first bool, a, b T) T {
@@ -91,14 +90,6 @@ func pick[T any](first bool, a, b T) T {
 		return a
 	}
 	return b
-}
-
-func or[T comparable](given, otherwise T) T {
-	var zero T
-	if given != zero {
-		return given
-	}
-	return otherwise
 }
 
 // network returns the Listen of a new network.
@@ -118,9 +109,7 @@ const patience = time.Minute
 func measure(ctx context.Context, r *report.Report, transportName string, listen peer.Listen, nodes int, quiet time.Duration) error {
 	r.Title("%d nodes in one process, %s, defaults of LAN", nodes, transportName)
 	setting := pick(transportName == "udp", fmt.Sprintf("n=%d", nodes), fmt.Sprintf("%s, n=%d", transportName, nodes))
-	add := func(metric string, value float64, unit string) {
-		r.Add(report.Row{Experiment: "scale", Setting: setting, Metric: metric, Value: value, Unit: unit})
-	}
+	add := r.Adder("scale", setting)
 	r.Progress.Expect(quiet + 15*time.Second)
 	r.Progress.Now("%d nodes join", nodes)
 	c, err := peer.Start(ctx, &peer.Swim{Listen: listen}, peer.Loopback(), nodes)
@@ -163,7 +152,7 @@ func measure(ctx context.Context, r *report.Report, transportName string, listen
 		first, last, err := peer.Known(change.do(waiting))
 		cancel()
 		if err != nil {
-			return fmt.Errorf("%s: %w", change.name, err)
+			return fmt.Errorf("%s: %w", change.name, cmp.Or(ctx.Err(), err))
 		}
 		add(change.name+", known to the first", first.Seconds(), "s")
 		add(change.name+", known to all", last.Seconds(), "s")

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
 	"math/bits"
 	"math/rand/v2"
@@ -46,7 +47,7 @@ func simulate(r *report.Report, o *report.Options, most int, idle time.Duration)
 	var last costs
 	for n := range progress.Parts(r.Progress, sizes, simulationTime) {
 		r.Progress.Now("%d simulated nodes", n)
-		c := simulateOne(r, o.Seed, n, or(idle, syncInterval(n)))
+		c := simulateOne(r, o.Seed, n, cmp.Or(idle, syncInterval(n)))
 		if n > mostRestarting {
 			c.restartBytes = last.restartBytes
 		}
@@ -100,9 +101,7 @@ func (w *watcher) see(observer *sim.Node, e *core.Event) {
 }
 
 func simulateOne(r *report.Report, seed uint64, n int, idle time.Duration) costs {
-	add := func(metric string, value float64, unit string) {
-		r.Add(report.Row{Experiment: "scale", Setting: fmt.Sprintf("simulator, n=%d", n), Metric: metric, Value: value, Unit: unit})
-	}
+	add := r.Adder("scale", fmt.Sprintf("simulator, n=%d", n))
 	c := costs{nodes: n}
 	heap, began := gauge.HeapBytes(), gauge.CPU()
 	s := newSimulation(seed)

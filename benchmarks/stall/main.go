@@ -19,9 +19,7 @@ import (
 	"fmt"
 	"maps"
 	"math/rand/v2"
-	"os/signal"
 	"slices"
-	"syscall"
 	"time"
 
 	"github.com/swim-go/swim/benchmarks/internal/detect"
@@ -32,8 +30,7 @@ import (
 func main() {
 	detect.Serve()
 	o := report.Parse(detect.UDP, detect.Memberlist)
-	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGINT, syscall.SIGTERM)
-	defer stop()
+	ctx := report.Context()
 	const s = time.Second
 	plan := plan{nodes: 32, stopped: 4, rounds: 10, stops: []time.Duration{s, 3 * s, 4 * s, 5 * s, 20 * s}}
 	if o.Quick {
@@ -120,9 +117,7 @@ func (t *totals) add(o outcome, running int) {
 }
 
 func (t *totals) report(r *report.Report, library string, stop time.Duration) {
-	add := func(metric string, value float64, unit string) {
-		r.Add(report.Row{Experiment: "stall", Setting: fmt.Sprintf("%s, stopped %v", library, stop), Metric: metric, Value: value, Unit: unit})
-	}
+	add := r.Adder("stall", fmt.Sprintf("%s, stopped %v", library, stop))
 	add("stops", float64(t.stops), "")
 	add("failures of stopped processes", float64(t.reports), "")
 	add("failures of processes that ran all the time", float64(t.failures), "")

@@ -31,7 +31,7 @@ func measure(b *bench, c *setting) *figures {
 	// Large clusters take the longest, so they have fewer crashes and changes.
 	clusters, last := pick(b, 4, max(1024/c.n, 1)), pick(b, 4, 16)
 	f := &figures{changes: pick(b, 40, max(min(32_000/c.n, 500), 60))}
-	seed := func(part int) uint64 { return b.seed(c.n, part) }
+	seed := func(part int) uint64 { return b.SeedOf(c.n, part) }
 	crashes := make([]detection, clusters)
 	shares := []share{
 		func(f *figures) { f.load = c.measureLoad(seed(1)) },
@@ -95,14 +95,4 @@ func (d *detection) add(o *detection) {
 	d.first, d.full = append(d.first, o.first...), append(d.full, o.full...)
 	d.unknown += o.unknown
 	d.wrong += o.wrong
-}
-
-// seed derives the seed of one run from that of the command.
-func (b *bench) seed(parts ...int) uint64 {
-	h := b.Seed
-	for _, p := range parts {
-		h = (h ^ uint64(p)) * 0x9e3779b97f4a7c15
-		h ^= h >> 29
-	}
-	return h
 }

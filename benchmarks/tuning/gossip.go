@@ -20,10 +20,10 @@ func gossipAlone(b *bench) {
 			c.params.RetransmitMult = mult
 			f := &figures{changes: pick(b, 40, max(min(100_000/n, 1000), 300))}
 			progress.Each(nil, []share{
-				func(f *figures) { f.news = c.measureNews(b.seed(n, 2), f.changes) },
-				func(f *figures) { f.gossip = c.measureGossip(b.seed(n, 3), f.changes) },
+				func(f *figures) { f.news = c.measureNews(b.SeedOf(n, 2), f.changes) },
+				func(f *figures) { f.gossip = c.measureGossip(b.SeedOf(n, 3), f.changes) },
 			}, func(run share) struct{} { run(f); return struct{}{} })
-			f.printNews(b.adder("gossip", fmt.Sprintf("RetransmitMult=%d, n=%d", mult, n)))
+			f.printNews(b.Adder("gossip", fmt.Sprintf("RetransmitMult=%d, n=%d", mult, n)))
 		}
 		b.Flush()
 	}

@@ -21,20 +21,8 @@ type value struct {
 	set  func(p *core.Params)
 }
 
-// durations returns the knob of a field that is a time. The name of 0 is "off".
-func durations(field string, of func(*core.Params) *time.Duration, values ...time.Duration) knob {
-	k := knob{field: field}
-	for _, v := range values {
-		name := v.String()
-		if v == 0 {
-			name = "off"
-		}
-		k.values = append(k.values, value{name, func(p *core.Params) { *of(p) = v }})
-	}
-	return k
-}
-
-func counts(field string, of func(*core.Params) *int, values ...int) knob {
+// sweep returns the knob of a field that is a time or a count. The name of 0 is "off".
+func sweep[T time.Duration | int](field string, of func(*core.Params) *T, values ...T) knob {
 	k := knob{field: field}
 	for _, v := range values {
 		name := fmt.Sprint(v)
@@ -59,16 +47,16 @@ func knobs() []knob {
 			{"2s", func(p *core.Params) { p.ProbeInterval = 2 * time.Second }},
 			{"5s", func(p *core.Params) { p.ProbeInterval = 5 * time.Second }},
 		}},
-		durations("ProbeTimeout", func(p *core.Params) *time.Duration { return &p.ProbeTimeout }, 100*ms, 200*ms, 500*ms, 800*ms),
-		counts("IndirectProbes", func(p *core.Params) *int { return &p.IndirectProbes }, 0, 1, 3, 6),
-		durations("GossipInterval", func(p *core.Params) *time.Duration { return &p.GossipInterval }, 0, 50*ms, 200*ms, 500*ms, time.Second),
-		counts("GossipFanout", func(p *core.Params) *int { return &p.GossipFanout }, 1, 2, 3, 4),
-		counts("RetransmitMult", func(p *core.Params) *int { return &p.RetransmitMult }, 2, 3, 4, 5, 6),
-		counts("SuspicionMult", func(p *core.Params) *int { return &p.SuspicionMult }, 1, 2, 4),
-		counts("SuspicionMaxMult", func(p *core.Params) *int { return &p.SuspicionMaxMult }, 1, 3, 6),
-		counts("Confirmations", func(p *core.Params) *int { return &p.Confirmations }, 0, 1, 3),
-		counts("HealthMax", func(p *core.Params) *int { return &p.HealthMax }, 0, 8, 16),
-		durations("SyncInterval", func(p *core.Params) *time.Duration { return &p.SyncInterval }, 0, 10*time.Second, 30*time.Second),
+		sweep("ProbeTimeout", func(p *core.Params) *time.Duration { return &p.ProbeTimeout }, 100*ms, 200*ms, 500*ms, 800*ms),
+		sweep("IndirectProbes", func(p *core.Params) *int { return &p.IndirectProbes }, 0, 1, 3, 6),
+		sweep("GossipInterval", func(p *core.Params) *time.Duration { return &p.GossipInterval }, 0, 50*ms, 200*ms, 500*ms, time.Second),
+		sweep("GossipFanout", func(p *core.Params) *int { return &p.GossipFanout }, 1, 2, 3, 4),
+		sweep("RetransmitMult", func(p *core.Params) *int { return &p.RetransmitMult }, 2, 3, 4, 5, 6),
+		sweep("SuspicionMult", func(p *core.Params) *int { return &p.SuspicionMult }, 1, 2, 4),
+		sweep("SuspicionMaxMult", func(p *core.Params) *int { return &p.SuspicionMaxMult }, 1, 3, 6),
+		sweep("Confirmations", func(p *core.Params) *int { return &p.Confirmations }, 0, 1, 3),
+		sweep("HealthMax", func(p *core.Params) *int { return &p.HealthMax }, 0, 8, 16),
+		sweep("SyncInterval", func(p *core.Params) *time.Duration { return &p.SyncInterval }, 0, 10*time.Second, 30*time.Second),
 	}
 }
 
@@ -106,7 +94,7 @@ func turnKnobs(b *bench) {
 				if done[key] == nil {
 					done[key] = measure(b, &c)
 				}
-				done[key].print(b.adder(k.field, name))
+				done[key].print(b.Adder(k.field, name))
 			}
 			b.Flush()
 		}

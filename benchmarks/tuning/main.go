@@ -94,13 +94,6 @@ func main() {
 // byMembers weights clusters by their size.
 func byMembers(n int) time.Duration { return time.Duration(n) }
 
-// adder returns a function that adds rows of one experiment and setting.
-func (b *bench) adder(experiment, setting string) func(metric string, value float64, unit string) {
-	return func(metric string, value float64, unit string) {
-		b.Add(report.Row{Experiment: experiment, Setting: setting, Metric: metric, Value: value, Unit: unit})
-	}
-}
-
 // pick returns small with -quick and full without.
 func pick[T any](b *bench, small, full T) T {
 	if b.Quick {

@@ -19,7 +19,7 @@ func memory(b *bench) {
 			if err != nil {
 				report.Exit(err)
 			}
-			b.adder("memory", fmt.Sprintf("n=%d, metadata of %d bytes", n, meta))("heap for each member", bytes/float64(n), "B")
+			b.Adder("memory", fmt.Sprintf("n=%d, metadata of %d bytes", n, meta))("heap for each member", bytes/float64(n), "B")
 		}
 	}
 }

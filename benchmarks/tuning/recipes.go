@@ -115,19 +115,19 @@ func measureRecipe(b *bench, c *circumstance, r recipe) {
 	var told news
 	var wrong verdicts
 	shares := []func(){
-		func() { load = at.measureLoad(b.seed(c.n, 1)) },
-		func() { told = at.measureNews(b.seed(c.n, 2), changes) },
-		func() { wrong = at.measureLoss(b.seed(c.n, 5), 0, verdictTime(b)) },
+		func() { load = at.measureLoad(b.SeedOf(c.n, 1)) },
+		func() { told = at.measureNews(b.SeedOf(c.n, 2), changes) },
+		func() { wrong = at.measureLoss(b.SeedOf(c.n, 5), 0, verdictTime(b)) },
 	}
 	for i := range clusters {
-		shares = append(shares, func() { crashes[i] = at.measureCrashes(b.seed(c.n, 6+i), 16) })
+		shares = append(shares, func() { crashes[i] = at.measureCrashes(b.SeedOf(c.n, 6+i), 16) })
 	}
 	progress.Each(nil, shares, func(run func()) struct{} { run(); return struct{}{} })
 	var all detection
 	for _, d := range crashes {
 		all.add(&d)
 	}
-	add := b.adder("recipes", fmt.Sprintf("%s: %s", c.name, r.name))
+	add := b.Adder("recipes", fmt.Sprintf("%s: %s", c.name, r.name))
 	add("messages of a member", load.packets, "/s")
 	add("bytes of a member", load.bytes, "B/s")
 	all.print(add)

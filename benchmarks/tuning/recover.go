@@ -26,13 +26,13 @@ func healing(b *bench) {
 		var retries float64
 		var seeds []uint64
 		for i := range pick(b, 2, 10) {
-			seeds = append(seeds, b.seed(17, i))
+			seeds = append(seeds, b.SeedOf(17, i))
 		}
 		for _, m := range progress.Each(nil, seeds, func(seed uint64) merger { return c.measureMerger(seed, length) }) {
 			took = append(took, m.took)
 			retries += m.retries / float64(len(seeds))
 		}
-		add := b.adder("heal", fmt.Sprintf("ReconnectInterval=%v, n=%d", every, c.n))
+		add := b.Adder("heal", fmt.Sprintf("ReconnectInterval=%v, n=%d", every, c.n))
 		add("all agree after, mean", report.Mean(took)/1e9, "s")
 		add("all agree after, worst", seconds(took, 1), "s")
 		add("pings to failed members, of a member", retries, "/s")
@@ -78,8 +78,8 @@ func returning(b *bench) {
 		if delay == 0 {
 			name = "off"
 		}
-		f := c.measureFlapping(b.seed(18), length)
-		add := b.adder("return", fmt.Sprintf("ReturnDelay=%s, n=%d", name, c.n))
+		f := c.measureFlapping(b.SeedOf(18), length)
+		add := b.Adder("return", fmt.Sprintf("ReturnDelay=%s, n=%d", name, c.n))
 		add("seen to fail", float64(f.failures), "")
 		add("out while the link is bad", 100*f.out.Seconds()/length.Seconds(), "%")
 		add("out after it is well", f.after.Seconds(), "s")

@@ -56,7 +56,7 @@ func (p points) runs(b *bench, c *setting) (runs []*stallRun) {
 	for _, count := range p.stalled {
 		for _, stall := range p.stalls {
 			for _, normal := range p.normals {
-				runs = append(runs, &stallRun{c, count, stall, normal, b.seed(7, count, int(stall), int(normal))})
+				runs = append(runs, &stallRun{c, count, stall, normal, b.SeedOf(7, count, int(stall), int(normal))})
 			}
 		}
 	}
@@ -128,7 +128,7 @@ func lifeguardGrid(b *bench) {
 		c := setting{params: core.LAN(), n: stallMembers}
 		c.params.RetransmitMult = mult
 		g := measureStalls(p.runs(b, &c))
-		add := b.adder("grid", fmt.Sprintf("RetransmitMult=%d, n=%d", mult, c.n))
+		add := b.Adder("grid", fmt.Sprintf("RetransmitMult=%d, n=%d", mult, c.n))
 		add("messages of a member, stalls", g.load.packets, "/s")
 		add("bytes of a member, stalls", g.load.bytes, "B/s")
 		add("false verdicts, stalls", float64(g.wrong), "")

@@ -35,11 +35,11 @@ func zones(b *bench) {
 		var crashes detection
 		var told news
 		progress.Each(nil, []func(){
-			func() { crossing = c.measureZones(b.seed(21), pick(b, 20*time.Second, 2*time.Minute)) },
-			func() { crashes = c.measureCrashes(b.seed(22), 16) },
-			func() { told = c.measureNews(b.seed(23), pick(b, 20, 300)) },
+			func() { crossing = c.measureZones(b.SeedOf(21), pick(b, 20*time.Second, 2*time.Minute)) },
+			func() { crashes = c.measureCrashes(b.SeedOf(22), 16) },
+			func() { told = c.measureNews(b.SeedOf(23), pick(b, 20, 300)) },
 		}, func(run func()) struct{} { run(); return struct{}{} })
-		add := b.adder("zones", fmt.Sprintf("%s, n=%d", name, n))
+		add := b.Adder("zones", fmt.Sprintf("%s, n=%d", name, n))
 		add("gossip that crosses zones", 100*crossing.gossip, "%")
 		add("bytes that cross zones", 100*crossing.bytes, "%")
 		add("bytes that cross zones, of a member", crossing.perMember, "B/s")

@@ -4,14 +4,17 @@
 package report
 
 import (
+	"context"
 	"encoding/json"
 	"flag"
 	"fmt"
 	"io"
 	"os"
+	"os/signal"
 	"slices"
 	"strconv"
 	"strings"
+	"syscall"
 	"text/tabwriter"
 
 	"github.com/swim-go/swim/benchmarks/internal/progress"
@@ -75,6 +78,23 @@ func (o *Options) Wants(experiment string) bool {
 	return len(o.only) == 0 || slices.Contains(o.only, experiment)
 }
 
+// SeedOf returns the seed of one run, from -seed and the parameters of the run.
+func (o *Options) SeedOf(parts ...int) uint64 {
+	h := o.Seed
+	for _, p := range parts {
+		h = (h ^ uint64(p)) * 0x9e3779b97f4a7c15
+		h ^= h >> 29
+	}
+	return h
+}
+
+// Context returns a context that ends at SIGINT or SIGTERM, which then no
+// longer end the command.
+func Context() context.Context {
+	ctx, _ := signal.NotifyContext(context.Background(), syscall.SIGINT, syscall.SIGTERM)
+	return ctx
+}
+
 // stderr takes errors. New puts them above the progress line.
 var stderr io.Writer = os.Stderr
 
@@ -127,6 +147,13 @@ func (r *Report) Add(row Row) {
 	r.Save(row)
 	if !r.json {
 		r.rows = append(r.rows, row)
+	}
+}
+
+// Adder returns a function that adds rows of one experiment and setting.
+func (r *Report) Adder(experiment, setting string) func(metric string, value float64, unit string) {
+	return func(metric string, value float64, unit string) {
+		r.Add(Row{Experiment: experiment, Setting: setting, Metric: metric, Value: value, Unit: unit})
 	}
 }
 

@@ -59,7 +59,18 @@ const (
 
 // TLSFaultOf classifies an error by its type, and otherwise by its text: the
 // alerts of crypto/tls have no exported type, and a Transport may not wrap them.
-func TLSFaultOf(err error) TLSFault {
+// Of joined errors, such as the errors of seeds, it returns the most specific
+// fault: a closed port of one seed must not hide the alert of another.
+func TLSFaultOf(err error) (fault TLSFault) {
+	var joined interface{ Unwrap() []error }
+	if errors.As(err, &joined) {
+		for _, err := range joined.Unwrap() {
+			fault = max(fault, TLSFaultOf(err))
+		}
+	}
+	if fault != NoTLSFault {
+		return fault
+	}
 	if _, ok := errors.AsType[*tls.CertificateVerificationError](err); ok {
 		return CertificateFailed
 	}

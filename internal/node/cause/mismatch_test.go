@@ -7,6 +7,8 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+
+	"github.com/swim-go/swim/internal/envelope"
 )
 
 func TestTypesGoBeforeText(t *testing.T) {
@@ -28,6 +30,27 @@ func TestTypesGoBeforeText(t *testing.T) {
 		if got := TLSFaultOf(DialError{Err: test.err}); got != test.want {
 			t.Errorf("%v: fault %d, want %d", test.err, got, test.want)
 		}
+	}
+}
+
+// The error of a Join has the errors of all its seeds.
+func TestNoSeedHidesTheCertificateOfAnother(t *testing.T) {
+	alert := errors.New("remote error: tls: bad certificate")
+	for _, other := range []error{syscall.ECONNREFUSED, Refusal{Err: errors.New("no")}, tls.RecordHeaderError{}} {
+		for _, seeds := range []error{errors.Join(alert, other), errors.Join(other, alert)} {
+			if got := Mismatch(fmt.Errorf("%w: %w", ErrNotJoined, seeds)); got != BadCertificate {
+				t.Errorf("%q: mismatch %q", seeds, got)
+			}
+		}
+	}
+}
+
+func TestReplayIsExplainedButGetsNoRejection(t *testing.T) {
+	if number, ok := Number(envelope.ErrReplay); ok {
+		t.Errorf("rejection %d", number)
+	}
+	if got := Of(envelope.ErrReplay); got != envelope.ErrOpen {
+		t.Errorf("cause %v", got)
 	}
 }
 

@@ -73,8 +73,13 @@ func (r peerRejection) Unwrap() error { return ErrRejected }
 // Number returns the number of the rejection for err, if there is one. A replay
 // is an attack, and gets no rejection.
 func Number(err error) (number byte, ok bool) {
-	i := slices.IndexFunc(causes, func(c known) bool { return errors.Is(err, c.err) })
+	i := index(err)
 	return byte(i), i >= 0 && !errors.Is(err, envelope.ErrReplay)
+}
+
+// index returns the index of err in causes, or -1.
+func index(err error) int {
+	return slices.IndexFunc(causes, func(c known) bool { return errors.Is(err, c.err) })
 }
 
 // FromNumber returns the error of a request that got the rejection with a number.
@@ -91,8 +96,8 @@ func find(err error) *known {
 	if r, ok := errors.AsType[peerRejection](err); ok {
 		return r.known
 	}
-	if number, ok := Number(err); ok {
-		return &causes[number]
+	if i := index(err); i >= 0 {
+		return &causes[i]
 	}
 	return nil
 }

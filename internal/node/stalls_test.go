@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim/internal/test/testenv"
+	"github.com/swim-go/swim/transport"
 )
 
 func TestPausesCountForAMinute(t *testing.T) {
@@ -30,11 +31,16 @@ func TestPausesCountForAMinute(t *testing.T) {
 func TestSuspendIsAStall(t *testing.T) {
 	for step, want := range map[time.Duration]time.Duration{time.Hour: time.Hour, 100 * time.Millisecond: 0, -time.Hour: 0} {
 		testenv.Virtual(t, func(t *testing.T) {
-			n := startNode(t, "a", listenAlone(t))
-			n.look(func() { n.clock.lead -= step })
+			net := transport.NewMemoryNetwork(1)
+			net.SetFaults(transport.Faults{MinDelay: time.Millisecond})
+			a, b := startNode(t, "a", listen(t, net, "a")), startNode(t, "b", listen(t, net, "b"))
+			if err := a.Join(t.Context(), "b"); err != nil {
+				t.Fatal(err)
+			}
+			a.look(func() { a.clock.lead -= step })
 			time.Sleep(time.Minute)
-			if got := time.Duration(n.Counters.Stalled.Load()); got != want {
-				t.Errorf("after a step of %v: stalled for %v", step, got)
+			if got := time.Duration(a.Counters.Stalled.Load()); got != want || a.directory.Live() != 2 || b.directory.Live() != 2 {
+				t.Errorf("after a step of %v: stalled for %v, a sees %v, b sees %v", step, got, a.Members(), b.Members())
 			}
 		})
 	}

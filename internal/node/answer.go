@@ -24,7 +24,7 @@ type answer struct {
 type waiter struct {
 	ctx     context.Context
 	ended   chan<- answer // has room for it
-	knocked func(answer)  // takes the place of ctx and ended for a Knock
+	knocked func(answer)  // replaces ctx and ended for a knock; must not block
 	// problem is the error of the last stream, while the request goes on.
 	problem error
 	// For a message to a member: its name, whether the message fits into no

@@ -39,7 +39,7 @@ func (n *Node) runLoop() {
 	returned = true
 }
 
-// Waited returns the time that the payload of the running callback was queued.
+// Waited returns how long the payload of the running callback was queued.
 func (n *Node) Waited() time.Duration {
 	if n.delivery == nil {
 		return 0

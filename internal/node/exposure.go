@@ -37,8 +37,8 @@ func (n *Node) isLocal(addr string) bool {
 	if u, err := url.Parse(addr); err == nil && u.Host != "" {
 		return isLocalHost(u.Hostname())
 	}
-	if host, port, err := net.SplitHostPort(addr); err == nil {
-		if _, err := strconv.ParseUint(port, 10, 16); err == nil {
+	if host, number, err := net.SplitHostPort(addr); err == nil {
+		if _, err := strconv.ParseUint(number, 10, 16); err == nil {
 			return isLocalHost(host)
 		}
 	}

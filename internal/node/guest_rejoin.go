@@ -45,7 +45,8 @@ const (
 	maxRecent = 4
 )
 
-// search follows that rule.
+// search pings the failed members of a guest, and joins the members that
+// respond.
 type search struct {
 	*support.Env
 	node      *Node
@@ -54,7 +55,7 @@ type search struct {
 	directory *directory.Directory
 
 	lost      lostMembers
-	searching bool        // the goroutine of pingAll runs; the lock guards it
+	searching bool        // the goroutine of pingAll runs; the node's lock guards it
 	joining   atomic.Bool // there is one join at a time
 	joined    atomic.Bool // no round has followed the last one yet
 }

@@ -55,7 +55,8 @@ func (i Inspector) Stalled() (share float64, ongoing bool) {
 	return share, ongoing
 }
 
-// Seeds returns the problems with the configured seeds; see [seek.Seeker.Problems].
+// Seeds returns the problems with the configured seeds; see
+// [seek.Seeker.Problems].
 func (i Inspector) Seeds(ctx context.Context, retry bool) (empty, rejected error) {
 	if i.node.seeker == nil {
 		return nil, nil

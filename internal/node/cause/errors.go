@@ -45,8 +45,8 @@ var (
 	ErrReused    = errors.New("the address is from the snapshot, and has another member now")
 )
 
-// Refusal marks the refusal of a node by Config.Admit or Config.Merge. It has its
-// reason, and needs no remedy.
+// Refusal marks the refusal of a node by Config.Admit or Config.Merge. Err has
+// the reason, and needs no remedy.
 type Refusal struct{ Err error }
 
 func (r Refusal) Error() string { return r.Err.Error() }
@@ -66,8 +66,8 @@ func IsBlocked(err error) bool {
 	return errors.As(err, &undialed) && !PortClosed(err) && !IsShortage(err) || errors.Is(err, ErrUnanswered) && !errors.Is(err, ErrRejected)
 }
 
-// IsShortage reports whether err says that this process or its host has no more file
-// descriptors, ports or memory.
+// IsShortage reports whether err says that this process or its host has no more
+// file descriptors, ports or memory.
 func IsShortage(err error) bool {
 	kind := sockerr.Of(err)
 	return kind == sockerr.Exhausted || kind == sockerr.NoAddress || kind == sockerr.InUse

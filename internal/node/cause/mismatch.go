@@ -19,8 +19,8 @@ const (
 const OtherProcess = "Namesake"
 
 // Mismatch returns the reason for which this node refuses a peer, given the
-// error of a request to it, or "" if the error shows no difference of their
-// settings.
+// error of a request to the peer, or "" if the error shows no difference of
+// their settings.
 func Mismatch(err error) string {
 	if e, ok := errors.AsType[explained](err); ok {
 		err = peerRejection{e.known}

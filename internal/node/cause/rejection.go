@@ -20,13 +20,13 @@ import (
 // in a rejection is its index in causes.
 type known struct {
 	err error // of the node that has received a message
-	// text describes it, from the view of either node. In remedy, $cluster
+	// text describes the cause, from the view of either node. In remedy, $cluster
 	// and $name stand for the settings of this node.
 	text, remedy string
 }
 
-// The errors for which a node rejects a request, apart from those of package
-// envelope.
+// The errors for which a node rejects a request, apart from the errors of
+// package envelope.
 var (
 	ErrCodec         = errors.New("swim: malformed message")
 	ErrRate          = errors.New("swim: the peer exceeds its rate")
@@ -36,12 +36,12 @@ var (
 	ErrDelegateLate  = errors.New("swim: the Delegate has not returned from a callback")
 	ErrDelegateBusy  = errors.New("swim: too many exchanges wait for the StateDelegate")
 	ErrStateCallback = fmt.Errorf("swim: a callback of the StateDelegate has not returned: %w", support.ErrNotReturned)
-	ErrWatch         = errors.New("swim: watch by an unknown member") // or of another node
+	ErrWatch         = errors.New("swim: watch by an unknown member") // or meant for another node
 	ErrStateless     = errors.New("swim: this node has no StateDelegate")
 )
 
 // causes are in the order in which they are checked. Their order is part of the
-// protocol: add others at the end.
+// protocol: add new causes at the end.
 var causes = []known{
 	{envelope.ErrCorrupt, "data was damaged on the way", "look for a proxy or another program that changes it"},
 	{envelope.ErrVersion, "the other node has another version of the protocol", "update the older one"},
@@ -70,7 +70,7 @@ type peerRejection struct{ *known }
 func (r peerRejection) Error() string { return "swim: " + r.text }
 func (r peerRejection) Unwrap() error { return ErrRejected }
 
-// Number returns the number of the rejection for err, if there is one. A replay
+// Number returns the number of the rejection for err, if it has any. A replay
 // is an attack, and gets no rejection.
 func Number(err error) (number byte, ok bool) {
 	i := index(err)
@@ -82,7 +82,7 @@ func index(err error) int {
 	return slices.IndexFunc(causes, func(c known) bool { return errors.Is(err, c.err) })
 }
 
-// FromNumber returns the error of a request that got the rejection with a number.
+// FromNumber returns the error for the rejection with that number.
 func FromNumber(number byte) error {
 	if int(number) >= len(causes) { // of a later version
 		return ErrRejected

@@ -1,6 +1,6 @@
-// Package delivery calls the user's Delegate, from one goroutine. Queues with
-// limits lie before it, so that the protocol never waits for a callback. Each
-// callback is called in Delivery.call.
+// Package delivery calls the user's Delegate, from one goroutine. Bounded
+// queues feed that goroutine, so that the protocol never waits for a callback.
+// Each callback is called in Delivery.call.
 package delivery
 
 import (
@@ -15,8 +15,8 @@ import (
 	"github.com/swim-go/swim/wire"
 )
 
-// Callbacks are those of a user's Delegate. A nil callback is not called, and
-// without Event there is no Delegate at all.
+// Callbacks are the methods of a user's Delegate. A nil callback is not called,
+// and without Event there is no Delegate at all.
 type Callbacks struct {
 	Event      func(*directory.Event)
 	Message    func(from *wire.Member, payload []byte)
@@ -27,7 +27,7 @@ type Callbacks struct {
 	MergeState func(from *wire.Member, state []byte, join bool)
 }
 
-// MaxMessages is the limit of the messages that wait for a Delegate; see shares.
+// MaxMessages is the limit of the queue of messages; see shares.
 const MaxMessages = 1024
 
 // The kinds of callbacks take turns. A turn ends after turnCalls calls, or with
@@ -38,7 +38,7 @@ const (
 	turnTime  = 10 * time.Millisecond
 )
 
-// Delivery is the goroutine that calls a Delegate, with the queues before it.
+// Delivery is the goroutine that calls a Delegate, and its queues.
 type Delivery struct {
 	*support.Env
 	delegate   Callbacks
@@ -48,12 +48,12 @@ type Delivery struct {
 	Room       chan struct{} // has a token when messages is no longer full
 	pings      *pings
 	stateCalls chan *stateCall
-	events     []directory.Event // the next ones to tell, before any other change
+	events     []directory.Event // to deliver before any other change
 	next       func()            // the call to make after the events, or nil
 	nextFrom   string            // the member that next is about
 	nextCame   arrival           // of its payload
 	kind       int               // index of the kind of callbacks that has the next turn
-	waited     atomic.Int64      // see Node.Waited
+	waited     atomic.Int64      // see Waited
 
 	mu      sync.Mutex
 	senders shares // of messages
@@ -88,8 +88,8 @@ func New(e *support.Env, delegate Callbacks, d *directory.Directory) *Delivery {
 	}
 }
 
-// Publish queues an event of the Machine for the Delegate. Its caller holds the lock, as
-// that of message and broadcast.
+// Publish queues an event of the Machine for the Delegate. The callers of
+// Publish, Message and Broadcast hold the node's lock.
 func (d *Delivery) Publish(e *core.Event) {
 	switch e.Kind {
 	case core.Delivered:
@@ -124,7 +124,7 @@ func (d *Delivery) HasRoom(sender string) bool {
 	return d.senders.fits(sender, 1)
 }
 
-// Start begins the calls with first, and returns when that has returned.
+// Start starts the goroutine, and waits until its first call has returned.
 func (d *Delivery) Start(first func()) {
 	started := make(chan struct{})
 	go d.serve(func() {
@@ -134,13 +134,13 @@ func (d *Delivery) Start(first func()) {
 	<-started
 }
 
-// serve calls first, and then the delegate until the node closes. Close does not
-// wait for it: a callback may block.
+// serve calls first, and then the Delegate until the node closes. Node.Close
+// does not wait for serve: a callback may block.
 func (d *Delivery) serve(first func()) {
 	defer d.replace()
 	first()
 	d.goOn()
-	// Each makes the next call of its kind, and reports whether there was one.
+	// Each function makes the next call of its kind, or returns false.
 	kinds := [...]func() bool{d.notifyChange, d.nextMessage, d.notifyHeard, d.notifyPing, d.nextStateCall}
 	for {
 		for idle := 0; idle < len(kinds); {
@@ -206,8 +206,8 @@ func (d *Delivery) nextStateCall() bool {
 	}
 }
 
-// freeRoom notes that a message has left the queue, and tells the loop if that
-// was full.
+// freeRoom notes that a message has left the queue, and tells the loop if the
+// queue was full.
 func (d *Delivery) freeRoom(sender string) {
 	d.mu.Lock()
 	full := d.senders.used >= MaxMessages
@@ -221,8 +221,8 @@ func (d *Delivery) freeRoom(sender string) {
 	}
 }
 
-// replace continues in another goroutine if a callback has ended this one with
-// runtime.Goexit, as t.FailNow does.
+// replace continues in a new goroutine if a callback has ended this goroutine
+// with runtime.Goexit, as t.FailNow does.
 func (d *Delivery) replace() {
 	if !d.closed() {
 		go d.serve(func() {})
@@ -238,21 +238,21 @@ func (d *Delivery) closed() bool {
 	}
 }
 
-// callAfter makes a call about a member after those for its join, and for the
-// changes that waited when the payload came. Later changes do not delay it:
+// callAfter makes a call about a member after the events of its join, and of
+// the changes that waited when the payload came. Later changes do not delay it:
 // there may be no end to them.
 func (d *Delivery) callAfter(came arrival, from string, call func()) {
 	d.next, d.nextFrom, d.nextCame = call, from, came
 	d.goOn()
 }
 
-// afterEvents makes a call after those for the changes that wait now.
+// afterEvents makes a call after the events of the changes that wait now.
 func (d *Delivery) afterEvents(call func()) {
 	d.callAfter(arrival{version: d.sub.Version()}, "", call)
 }
 
-// goOn makes the calls that are due. Each is removed before it begins, so that
-// one that ends its goroutine is not repeated and takes no other with it.
+// goOn makes the calls that are due. Each call is removed before it begins: if
+// it ends its goroutine, it is not repeated and no other call is lost.
 func (d *Delivery) goOn() {
 	d.notifyEvents()
 	call := d.next
@@ -270,7 +270,7 @@ func (d *Delivery) goOn() {
 	d.call(call)
 }
 
-// notifyChange tells the change that waits longest, if any.
+// notifyChange delivers the oldest change, if any.
 func (d *Delivery) notifyChange() bool {
 	c, ok := d.sub.Next()
 	if ok {
@@ -280,7 +280,7 @@ func (d *Delivery) notifyChange() bool {
 	return ok
 }
 
-// notifyEvents tells the remaining events of a change.
+// notifyEvents delivers the remaining events of a change.
 func (d *Delivery) notifyEvents() {
 	for len(d.events) > 0 {
 		e := d.events[0]
@@ -289,6 +289,7 @@ func (d *Delivery) notifyEvents() {
 	}
 }
 
+// call runs a callback, and logs if it does not return.
 func (d *Delivery) call(f func()) {
 	if d.closed() {
 		return
@@ -329,7 +330,7 @@ func (d *Delivery) notifyHeard() bool {
 	return true
 }
 
-// notifyPing tells the answer that waits longest, if any.
+// notifyPing delivers the oldest ack, if any.
 func (d *Delivery) notifyPing() bool {
 	if d.delegate.Ping == nil {
 		return false
@@ -341,7 +342,7 @@ func (d *Delivery) notifyPing() bool {
 	return ok
 }
 
-// Waited returns the time that the payload of the running callback was queued.
+// Waited returns how long the payload of the running callback was queued.
 func (d *Delivery) Waited() time.Duration { return time.Duration(d.waited.Load()) }
 
 // Queued returns the numbers of messages and of broadcasts that wait.

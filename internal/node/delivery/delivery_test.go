@@ -40,13 +40,13 @@ func TestJoinedPrecedesTheFirstMessage(t *testing.T) {
 		dir := directory.New(self, false, func(id core.Identity) *core.Identity { return &id })
 		env, end, _ := support.NewEnv(nil)
 		d := &told{t: t, joined: map[string]bool{}, heard: make(chan string, 2)}
-		delivery := New(env, Callbacks{Event: d.NotifyEvent, Message: d.NotifyMessage}, dir)
+		queue := New(env, Callbacks{Event: d.NotifyEvent, Message: d.NotifyMessage}, dir)
 		d.during = func() {
 			dir.Apply([]core.Event{{Kind: core.Changed, After: other}})
-			delivery.Message(other, nil)
+			queue.Message(other, nil)
 		}
-		delivery.Start(func() {})
-		delivery.Message(self, nil)
+		queue.Start(func() {})
+		queue.Message(self, nil)
 		if first, second := <-d.heard, <-d.heard; first != "self" || second != other.Name {
 			t.Fatalf("heard %s, %s", first, second)
 		}

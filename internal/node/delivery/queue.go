@@ -12,12 +12,12 @@ import (
 
 const (
 	// MaxHeard is the limit of the broadcasts that wait for a Delegate, and
-	// maxHeardBytes that of their bytes; see shares.
+	// maxHeardBytes the limit of their bytes; see shares.
 	MaxHeard      = 4096
 	maxHeardBytes = 16 << 20
-	// maxGaps is the maximum number of processes whose last entry in the
-	// queue is a gap. The gaps of further ones are added to the newest gap:
-	// the Delegate has to learn of the loss, even under another name.
+	// maxGaps is the maximum number of processes whose last entry in the queue is
+	// a gap. The gaps of further processes are added to the newest gap: the
+	// Delegate has to learn of the loss, even under another name.
 	maxGaps = 1 << 16
 )
 
@@ -131,12 +131,12 @@ func (q *heardQueue) len() int {
 	return len(q.waiting)
 }
 
-// maxPings is of how many members answers wait for a PingDelegate before those
-// of others are dropped.
+// maxPings is the maximum number of members whose acks wait for a PingDelegate.
+// The acks of further members are dropped.
 const maxPings = 1024
 
-// pings are the answers that a PingDelegate has not been told of: the last of
-// each member, the one that waits longest first.
+// pings is the queue of acks for a PingDelegate. It keeps the latest ack of
+// each member; the member that has waited longest comes first.
 type pings struct {
 	wake chan struct{} // holds a token whenever there are any
 	shed *atomic.Uint64
@@ -146,7 +146,7 @@ type pings struct {
 	last  map[string]ping
 }
 
-// ping is an answered one.
+// ping is a ping that got an ack.
 type ping struct {
 	member  wire.Member
 	rtt     time.Duration
@@ -157,7 +157,7 @@ func newPings(shed *atomic.Uint64) *pings {
 	return &pings{wake: make(chan struct{}, 1), shed: shed, last: make(map[string]ping)}
 }
 
-// add notes an answer. payload is copied.
+// add queues an ack. payload is copied.
 func (p *pings) add(member wire.Member, rtt time.Duration, payload []byte) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -6,7 +6,7 @@ import (
 )
 
 // InCallback reports whether a Delegate's callback is among the callers of this
-// function. That a callback is running does not say it: the caller may be another
+// function. A running callback does not prove that: the caller may be another
 // goroutine.
 func InCallback() bool {
 	call := runtime.FuncForPC(reflect.ValueOf((*Delivery).call).Pointer()).Name()

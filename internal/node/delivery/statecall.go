@@ -12,7 +12,7 @@ import (
 )
 
 // maxStateCalls is the maximum number of exchanges that wait for a
-// StateDelegate. Further ones end at once.
+// StateDelegate. Further exchanges end at once.
 const maxStateCalls = 16
 
 // statePollPause is the time after which a full queue is tried again.
@@ -63,9 +63,9 @@ func (d *Delivery) notifyState(c *stateCall) {
 	})
 }
 
-// AwaitStateCall calls the StateDelegate, and waits while its queue is full. The
-// other protocol has no request to retry, so the join would succeed without the
-// state.
+// AwaitStateCall calls the StateDelegate, and waits while its queue is full.
+// The protocol of a guest has no request to retry, so the join would succeed
+// without the state.
 func (d *Delivery) AwaitStateCall(ctx context.Context, call func(*Callbacks)) error {
 	for {
 		err := d.CallState(ctx, call)

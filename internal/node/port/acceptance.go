@@ -24,8 +24,9 @@ func (a *acceptance) note() {
 
 // trace returns a context for DialStream, which may not return while the peer
 // is paused: a TLS handshake needs its process. A net.Dialer reports its
-// connections to the context, through any wrapper of a transport. One to
-// another address, such as a SOCKS proxy, says nothing about the member's host.
+// connections to the context, through any wrapper of a transport. A connection
+// to another address, such as a SOCKS proxy, says nothing about the member's
+// host.
 func (a *acceptance) trace(ctx context.Context, to string) context.Context {
 	if a == nil {
 		return ctx

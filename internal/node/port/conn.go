@@ -19,10 +19,10 @@ import (
 // unknown, and its Close may wait for a peer that has vanished.
 
 const (
-	// maxClosing is the maximum number of streams of one direction that wait
-	// in Close. No further ones are opened meanwhile.
+	// maxClosing is the maximum number of streams of one direction that wait in
+	// Close. No further streams are opened meanwhile.
 	maxClosing = 1024
-	// closeTime is the maximum time that Node.Close waits for them.
+	// closeTime is the maximum time that Node.Close waits for these streams.
 	closeTime = time.Second
 )
 
@@ -72,7 +72,7 @@ type conn struct {
 	name   string   // of the peer in a ledger, if traced is set
 	traced bool
 
-	mu               sync.Mutex // orders deadlines, so that none undoes that of Close
+	mu               sync.Mutex // orders deadlines, so that none undoes the deadline of Close
 	reading, writing atomic.Int32
 }
 
@@ -149,8 +149,8 @@ var longAgo = time.Unix(1, 0)
 func (c *conn) Read(p []byte) (int, error)  { return c.move(&c.reading, net.Conn.Read, p) }
 func (c *conn) Write(p []byte) (int, error) { return c.move(&c.writing, net.Conn.Write, p) }
 
-// move counts a call before it looks at closed: then either it sees a Close, or
-// that sees it.
+// move counts a call before it looks at closed: then either the call sees a
+// Close, or Close sees the call.
 func (c *conn) move(calls *atomic.Int32, call func(net.Conn, []byte) (int, error), p []byte) (int, error) {
 	calls.Add(1)
 	defer calls.Add(-1)
@@ -196,7 +196,8 @@ type (
 	}
 )
 
-// fact returns an optional method that a stream inherits from those in it.
+// fact returns an optional method that a stream inherits from the streams in
+// it.
 func fact[T any](c *conn) (T, bool) {
 	if t, ok := unwrap.Find[T](c.Conn); ok {
 		return t, true

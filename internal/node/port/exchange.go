@@ -15,9 +15,9 @@ import (
 	"github.com/swim-go/swim/wire"
 )
 
-// A stream carries one request and at most one response, and then is closed. Only
-// messages share streams; see sendStream. Each has a goroutine, so that the loop
-// does not wait for the network.
+// A stream carries one request and at most one response, and then is closed.
+// Only messages share streams; see sendStream. Each stream has a goroutine, so
+// that the loop does not wait for the network.
 
 // misnamed returns an error if a message has another sender than its path.
 func misnamed(in *Inbound) error {
@@ -81,9 +81,9 @@ func (p *Port) Dial(call context.Context, dialTime time.Duration, packet *core.P
 	}, func() { p.handler.Failed(Failure{Seq: m.Seq, Kind: m.Kind, Stream: true, Err: support.ErrNotReturned}) })
 }
 
-// tryStream returns a function that frees a slot for a stream, or false if there
-// is none. Streams for broadcasts have few slots, so that many large ones, or
-// members whose ports hang, leave some for joins.
+// tryStream returns a function that frees a slot for a stream, or false if
+// there is none. Streams for broadcasts have few slots, so that many large
+// broadcasts, or members whose ports hang, leave slots for joins.
 func (p *Port) tryStream(kind uint8) (leave func(), ok bool) {
 	var slots []chan struct{}
 	if protocol.IsBroadcast(kind) {
@@ -110,8 +110,8 @@ func free(slots []chan struct{}) {
 }
 
 // notDialed notes a stream that the loop could not open. Like all failures that
-// is an input of the Machine, and has to wait until the outputs of the last one
-// were passed on.
+// is an input of the Machine, and has to wait until the outputs of the last
+// input were passed on.
 func (p *Port) notDialed(m *wire.Message, err error) {
 	f := Failure{Seq: m.Seq, Kind: m.Kind, Stream: true, Err: err}
 	p.Running.Go(func() { p.handler.Failed(f) })
@@ -127,8 +127,8 @@ func clone(m *wire.Message) *wire.Message {
 }
 
 // exchange sends a message over a new stream and calls use with the response.
-// If use is nil it does not wait for one. dialTime is the maximum time to open the
-// stream, if it is not 0. accepted may be nil.
+// If use is nil it does not wait for a response. dialTime is the maximum time
+// to open the stream, if it is not 0. accepted may be nil.
 func (p *Port) exchange(ctx context.Context, dialTime time.Duration, to string, m *wire.Message, accepted *acceptance, use func(*Inbound) error) error {
 	ctx, cancel := context.WithTimeout(ctx, p.cfg.StreamTimeout)
 	defer cancel()
@@ -202,8 +202,9 @@ func (p *Port) Ask(ctx context.Context, dialTime time.Duration, to string, reque
 	return response, err
 }
 
-// PingOverStream sends a ping over a new stream and waits for the response, which
-// no Machine sees. It calls accepted when the host has accepted the stream.
+// PingOverStream sends a ping over a new stream and waits for the response,
+// which no Machine sees. It calls accepted when the host has accepted the
+// stream.
 func (p *Port) PingOverStream(ctx context.Context, to string, ping *wire.Message, accepted func()) error {
 	return p.exchange(ctx, 0, to, ping, &acceptance{report: accepted}, misnamed)
 }

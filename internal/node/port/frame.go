@@ -76,8 +76,8 @@ func (p *Port) writeFrame(conn net.Conn, message []byte) error {
 	return nil
 }
 
-// countBroken counts a stream that ended too early: in other, unless the peer
-// was too slow or had to give way.
+// countBroken counts a stream that ended too early: in the counter other,
+// unless the peer was too slow or had to give way.
 func (p *Port) countBroken(conn net.Conn, err error, other *atomic.Uint64) {
 	s, ok := conn.(*peerStream)
 	switch {
@@ -97,8 +97,8 @@ const rejectionHead = "\x00swim"
 // it in the buffers of a new connection.
 const rejectTime = 100 * time.Millisecond
 
-// reject tells the peer of a stream why its request got no response, if err has a
-// known cause.
+// reject tells the peer of a stream why its request got no response, if err has
+// a known cause.
 func (p *Port) reject(conn net.Conn, err error) {
 	number, ok := cause.Number(err)
 	if !ok {

@@ -11,11 +11,11 @@ import (
 )
 
 // Layers has the Transport and the Sealer, and the results of their optional
-// methods. Start fills it once, and nothing changes it. No other file looks for
-// an optional method of either; conn.go has those of single streams.
+// methods. ReadLayers fills it once, and nothing changes it. No other file
+// looks for an optional method of either; conn.go has the methods of streams.
 //
 // A wrapper inherits the methods that state a fact about the layer in it. It
-// does not inherit those that carry data, which would bypass the wrapper.
+// does not inherit the methods that carry data, which would bypass the wrapper.
 type Layers struct {
 	Transport Transport
 	Envelope  *envelope.Envelope // has the Sealer, if there is one
@@ -41,7 +41,7 @@ type Layers struct {
 	AnyPort    bool // they also come from any port of a host
 	prompt     bool // neither layer waits when a packet is sent
 	inMemory   bool // no packet leaves the process
-	OverMemory bool // the Transport has one in memory, and perhaps a network too
+	OverMemory bool // the Transport holds a transport.Memory, and perhaps a network too
 }
 
 // The optional methods of a Transport or a Sealer. Their contracts are in

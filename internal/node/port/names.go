@@ -39,8 +39,8 @@ func (l *Layers) findNames(t Transport) {
 	l.ledgers, l.Identifies = ledger.Of(held...), l.tellsNames || TracesNames(t)
 	// If each wrapper passes on names, an empty name is meant.
 	l.traces = l.ledgers == nil || slices.ContainsFunc(held, func(t Transport) bool { _, ok := t.(identifier); return !ok })
-	// A plain transport may have the address of an unrelated one, in memory or
-	// with another protocol.
+	// A plain transport may have the address of an unrelated transport, in memory
+	// or with another protocol.
 	if l.ledgers == nil && !slices.ContainsFunc(held, isShipped) {
 		l.ledgers = ledger.At(t.Addr())
 	}

@@ -9,12 +9,13 @@ import (
 	"github.com/swim-go/swim/internal/protocol"
 )
 
-// outbox sends packets. The goroutine that holds the lock sends most of them itself: to
-// wake another one costs more than to send a packet. But it must not wait for the
-// network or for a layer of the user, or the Machine would be late. So a writer sends
-// those that may take time: all packets if the Transport or the Sealer may wait, those
-// that follow a slow one, and the end of a burst. The writer ends when it has had nothing
-// to do for a while.
+// outbox sends packets. The goroutine that holds the lock sends most of them
+// itself: to wake another goroutine costs more than to send a packet. But it
+// must not wait for the network or for a layer of the user, or the Machine
+// would be late. So a writer sends the packets that may take time: all packets
+// if the Transport or the Sealer may wait, the packets after a slow packet, and
+// the end of a burst. The writer ends when it has had nothing to do for a
+// while.
 //
 // Only the goroutine that holds the lock uses the outbox.
 type outbox struct {
@@ -50,8 +51,8 @@ type outbound struct {
 // direct may it send the packet itself. unknown reports that the packet responds
 // to an unknown source. The caller holds the lock.
 //
-// The error is ErrDropped, or that of the Sealer or the Transport. The writer
-// reports its errors to the handler.
+// The error is cause.ErrDropped, or the error of the Sealer or the Transport.
+// The writer reports its errors to the handler.
 func (p *Port) Send(packet *core.Packet, direct, unknown bool) error {
 	most := p.cfg.MessageBytes
 	out, _ := p.outbounds.Get().(*outbound)
@@ -122,8 +123,8 @@ func (p *Port) endWriter() {
 	}
 }
 
-// writePackets is the writer: it seals packets and sends them, so that the loop does not
-// have to wait for that.
+// writePackets is the writer: it seals packets and sends them, so that the loop
+// does not have to wait for that.
 func (p *Port) writePackets(waiting <-chan *outbound) {
 	var packet []byte
 	for {

@@ -33,8 +33,8 @@ func (p *Port) newInbound() *Inbound {
 	return &Inbound{packet: make([]byte, p.cfg.PacketBytes+1)}
 }
 
-// Recycle takes back a message that the loop has processed. Messages of streams
-// are large and rare, and left to the garbage collector.
+// Recycle takes back a message that the loop has processed. For a message of a
+// stream it closes Reply; such messages are large and rare, and not pooled.
 func (p *Port) Recycle(in *Inbound) {
 	if in.From.Stream {
 		close(in.Reply) // a response comes now or never

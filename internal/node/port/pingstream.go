@@ -9,11 +9,11 @@ import (
 )
 
 // pingStreams has the open streams with a ping, the oldest first. Most of them
-// lead to members whose hosts have vanished: the others respond within
+// lead to members whose hosts have vanished: other members respond within
 // milliseconds. If half of a cluster vanishes where packets are blocked, these
 // streams would take all slots until Limits.StreamTimeout, the living members
-// would get no pings, and would be declared failed. So the oldest one gives its
-// slot to any other stream that finds none.
+// would get no pings, and would be declared failed. So the oldest stream gives
+// its slot to any other stream that finds no free slot.
 type pingStreams struct {
 	mu   sync.Mutex
 	open []*pingStream

@@ -1,8 +1,9 @@
 // Package port turns packets and streams into messages and back, within limits.
-// It holds no state of the protocol and cannot reach any: messages and failures go
-// to its [Handler]. A packet enters in readPackets, and a stream in acceptStreams.
+// It holds no state of the protocol and cannot reach any: messages and failures
+// go to its [Handler]. A packet enters in readPackets, and a stream in
+// acceptStreams.
 //
-//	packets.go, outbox.go        packets that arrive, and those to send
+//	packets.go, outbox.go        packets that arrive and leave
 //	layers.go                    the optional methods of the Transport
 //	conn.go                      the streams of the Transport
 //	names.go                     the verified names of peers
@@ -53,11 +54,11 @@ type Port struct {
 	// writing is the time since which the writer sends a packet, or 0.
 	writing atomic.Int64
 
-	peers    *peerStreams // of peers
+	peers    *peerStreams
 	unopened *unopened
 	watchers *watchers
 	sends    *sendQueues
-	pings    pingStreams // those in dialing that are pings
+	pings    pingStreams // the streams in dialing that carry pings
 
 	closingIn, closingOut *closers
 
@@ -65,13 +66,12 @@ type Port struct {
 
 	// Each of these has one slot for every use that may be under way.
 	dialing  chan struct{} // streams to other members
-	fetching chan struct{} // those of them that are for broadcasts
+	fetching chan struct{} // the streams in dialing that are for broadcasts
 	coding   chan struct{} // messages over streams that are encoded or decoded
 }
 
-// The layers that a port calls. Their contracts are in layers.go of the
-// root package, which does not compile if the two differ.
-
+// Transport is the same interface as swim.Transport, which has the contract.
+// The root package does not compile if the two differ.
 type Transport interface {
 	Addr() string
 	ReadPacket(p []byte) (n int, from string, err error)
@@ -79,12 +79,14 @@ type Transport interface {
 	Close() error
 }
 
+// StreamTransport is the same interface as swim.StreamTransport.
 type StreamTransport interface {
 	Transport
 	DialStream(ctx context.Context, to string) (net.Conn, error)
 	AcceptStream() (net.Conn, error)
 }
 
+// Codec is the same interface as swim.Codec.
 type Codec interface {
 	Append(dst []byte, m *wire.Message) ([]byte, error)
 	Decode(m *wire.Message, data []byte) error
@@ -116,9 +118,9 @@ type Handler interface {
 	Stop(err error)
 }
 
-// Failure is a request that was not sent, or got no response. One that is only
-// accepted so far takes the same way to the loop, so that the two stay in
-// order.
+// Failure is a request that was not sent, or got no response. With Accepted it
+// is no failure: the host has accepted the stream of a ping. Both reports take
+// the same way to the loop, so that they stay in order.
 type Failure struct {
 	Seq      uint32
 	Kind     uint8
@@ -127,7 +129,7 @@ type Failure struct {
 	Accepted bool
 }
 
-// Config is the part of Config that a port needs.
+// Config is the part of node.Config that a port needs.
 type Config struct {
 	Codec Codec
 	Rates Rates
@@ -142,7 +144,7 @@ type Config struct {
 	ReportAccepts                    bool // see acceptance
 }
 
-// New returns a port that does nothing until start.
+// New returns a port that does nothing until Start.
 func New(cfg Config, l *Layers, h Handler, sources *directory.Sources, e *support.Env) *Port {
 	share := max(cfg.Streams/streamShare, 1)
 	return &Port{
@@ -178,11 +180,11 @@ func (p *Port) Tidy() {
 	p.rates.release(p.Elapsed())
 }
 
-// Stats are the lengths of the port's queues.
+// Stats has the length and capacity of the outbox, and the numbers of streams.
 type Stats struct{ Outbox, OutboxCap, StreamsIn, StreamsOut int }
 
-// Stats also brings the counters of the rate limits up to date. The caller
-// holds the lock.
+// Stats returns the lengths of the queues, and brings the counters of the rate
+// limits up to date. The caller holds the lock.
 func (p *Port) Stats() Stats {
 	p.rates.count(p.Counters)
 	return Stats{len(p.outbox.waiting), outboxPackets, p.peers.taken(), len(p.dialing)}

@@ -9,12 +9,12 @@ import (
 	"github.com/swim-go/swim/internal/ratelimit"
 )
 
-// Rates are the rates of swim.Limits. A negative one is no limit.
+// Rates are the rates of swim.Limits. A negative rate is no limit.
 type Rates struct{ Member, Source, Stream int }
 
 // limiterCells is the number of cells in each row of a limiter; see package
-// security. It keeps a limiter within 8 KiB. That of unknown sources, of which
-// there can be any number, has more.
+// security. It keeps a limiter within 8 KiB. The limiter of unknown sources, of
+// which there can be any number, has more.
 const limiterCells = 256
 
 // messagePause is the time after which a host that sends messages too fast is
@@ -26,12 +26,12 @@ const messagePause = 5 * time.Millisecond
 type rateLimits struct {
 	members *ratelimit.Limiter // packets of each member
 	unknown *ratelimit.Limiter // packets of each other host, and of all
-	streams *ratelimit.Limiter // streams of each unknown host, and of all of those
+	streams *ratelimit.Limiter // streams of each unknown host, and of all
 	syncs   *ratelimit.Limiter // requests for the member list, of each unknown host
 	// The same for each host with a member.
 	memberStreams, memberSyncs *ratelimit.Limiter
 	news                       *ratelimit.Limiter // updates for Config.Admit, of all members
-	// messages of each host over streams. Faster ones are not dropped: the
+	// messages of each host over streams. Faster messages are not dropped: the
 	// host has to wait.
 	messages *ratelimit.Limiter
 	released time.Duration // when release last looked
@@ -79,8 +79,9 @@ func shed(l *ratelimit.Limiter) uint64 {
 // limiterIdle is the time after which the memory of an unused limiter is freed.
 const limiterIdle = 10 * time.Second
 
-// release frees the memory of limiters that nothing has used of late: in a quiet cluster
-// that is all but the first. Only the goroutine that holds the lock calls it.
+// release frees the memory of limiters that nothing has used of late: in a
+// quiet cluster that is every limiter but members. Only the goroutine that
+// holds the lock calls it.
 func (r *rateLimits) release(now time.Duration) {
 	if now-r.released < limiterIdle {
 		return

@@ -21,13 +21,13 @@ type Refusal struct {
 	Gap          time.Duration // the longest time between two packets
 }
 
-// maxRefusals is the maximum number of sources that are remembered. The one
+// maxRefusals is the maximum number of sources that are remembered. The source
 // that was silent for the longest time gives way, so that a flood from forged
 // addresses takes no memory.
 const maxRefusals = 32
 
 // refusals remembers the sources of rejected packets. The counters say that a
-// member has another key, and only this says which one.
+// member has another key, and only this says which member.
 type refusals struct {
 	mu  sync.Mutex
 	all []Refusal
@@ -114,7 +114,7 @@ func (p *Port) sourceOf(path *core.Path, from string) string {
 }
 
 // logRejections logs the connections that fail because of a certificate.
-// Otherwise one that has expired would look like a cut of the network.
+// Otherwise an expired certificate would look like a cut of the network.
 func (p *Port) logRejections() {
 	if p.layers.onRejection == nil {
 		return

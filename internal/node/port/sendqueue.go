@@ -20,12 +20,12 @@ type sendQueues struct {
 	byAddr map[string]*sendQueue
 }
 
-// sendQueue has those to one address. The mutex of sendQueues guards it.
+// sendQueue has the messages to one address. sendQueues.mu guards it.
 type sendQueue struct {
 	to       string
 	wake     chan struct{}   // has a token after each change
 	messages []queuedMessage // the oldest first
-	written  int             // the number of the first ones that are on the stream
+	written  int             // the number of leading messages that are on the stream
 }
 
 type queuedMessage struct {
@@ -38,8 +38,8 @@ func newSendQueues(streams int) *sendQueues {
 }
 
 // add queues a message, unless it is queued already. If that needs a new queue,
-// it returns the queue. It drops messages whose calls have ended: while the stream
-// hangs, calls with short deadlines could fill the memory.
+// it returns the queue. It drops messages whose calls have ended: while the
+// stream hangs, calls with short deadlines could fill the memory.
 func (s *sendQueues) add(call context.Context, to string, m *wire.Message) (started *sendQueue) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -72,9 +72,9 @@ func (q *sendQueue) signal() {
 	}
 }
 
-// next returns the message to write next, or nil, and whether written ones wait
-// for a confirmation. It drops messages whose calls have ended. If last is set,
-// no message is written any more.
+// next returns the message to write next, or nil, and whether written messages
+// wait for a confirmation. It drops messages whose calls have ended. If last is
+// set, no message is written any more.
 func (s *sendQueues) next(q *sendQueue, last bool) (m *wire.Message, unconfirmed bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -18,23 +18,23 @@ import (
 )
 
 // All messages of Send to one member share a stream, and are written without
-// waiting for the confirmation of the one before:
+// waiting for the confirmation of the previous message:
 //
 //	loop ─add─▶ sendQueue ─writeMessages─▶ member
 //	loop ◀──────────── readConfirmations ◀─┘
 //
 // So a member whose port hangs occupies one stream, however many messages wait
-// for it, and the others do not notice. If the stream fails, the Machine decides
-// how and when each message is sent again.
+// for it, and other members do not notice. If the stream fails, the Machine
+// decides how and when each message is sent again.
 
 const (
 	// streamShare is the part of Limits.Streams that these streams can use.
-	// Those for broadcasts can use as many. The others are for joins, probes
-	// and member lists.
+	// Streams for broadcasts can use as many slots. The other slots are for joins,
+	// probes and member lists.
 	streamShare = 4
-	// sendLinger is the time for which a stream waits for further messages.
-	// The first stream to a member does not wait: most messages are single, and
-	// the member has a slot for a limited number of streams.
+	// sendLinger is the time for which a stream waits for further messages. The
+	// first stream to a member does not wait: most messages are single, and the
+	// member has a limited number of slots for streams.
 	sendLinger = 100 * time.Millisecond
 	// sendPatience is the time without progress after which a stream gives
 	// way to a stream to another member. If none waits, the time is
@@ -46,8 +46,8 @@ const (
 )
 
 var (
-	// errStuck reports a stream without progress, and errGaveWay one that
-	// was ended early because of that.
+	// errStuck reports a stream without progress, and errGaveWay a stream that was
+	// ended early because of that.
 	errStuck   = fmt.Errorf("%w, the stream hangs", cause.ErrUnanswered)
 	errGaveWay = errors.New("swim: the stream made no progress and gave way to others")
 )
@@ -91,7 +91,7 @@ type sendStream struct {
 }
 
 // sendOver opens a stream and sends the messages of a queue over it. It returns
-// the number of confirmed ones.
+// the number of confirmed messages.
 func (p *Port) sendOver(q *sendQueue, linger bool) (confirmed int, err error) {
 	p.sends.waiting.Add(1)
 	leave, ok := p.enterStream()
@@ -161,8 +161,8 @@ func (p *Port) endIfStuck(ctx context.Context, s *sendStream, end context.Cancel
 }
 
 // writeMessages writes the messages of a queue until all are confirmed. If
-// linger is set it waits a little for further ones. It ends before the other side
-// would end the stream, after Limits.StreamTimeout.
+// linger is set it waits a little for further messages. It ends before the
+// other side would end the stream, after Limits.StreamTimeout.
 func (p *Port) writeMessages(ctx context.Context, s *sendStream, linger bool) error {
 	idle := support.NewStoppedTimer()
 	defer idle.Stop()

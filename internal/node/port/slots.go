@@ -15,34 +15,34 @@ import (
 // it moves. Its life has two parts, each with a limit of its own:
 //
 //   - It arrives, until its request is complete. There is room for many, and a
-//     new one replaces the slowest: of the host with the most streams, the one
-//     that is closest to the end of its time. If even that one is young, many
-//     nodes join at once, and the new one has to try again.
+//     new stream replaces the slowest: of the host with the most streams, the
+//     stream that is closest to the end of its time. If even that stream is
+//     young, many nodes join at once, and the new peer has to try again.
 //   - It has one of a few slots, in which the request is processed and the
 //     peer takes the response. A stream with a complete request waits for a
 //     slot, and replaces a peer that does not read.
 //
-// Silent streams cannot keep an honest one out, which has sent its request long
-// before it is the slowest of all, and then no longer competes with them.
+// Silent streams cannot keep out an honest stream, which has sent its request
+// long before it is the slowest of all, and then no longer competes with them.
 const (
 	// streamGrace is the time that a peer has to begin its request, or to
 	// take the response.
 	streamGrace = 2 * time.Second
-	// minStreamRate is the number of bytes per second that it has to move
+	// minStreamRate is the number of bytes per second that a peer has to move
 	// afterwards.
 	minStreamRate = 16 << 10
 	// minArriveTime is the time for which a new stream is not replaced. It is
 	// shorter than a flood at the rates of Limits needs to fill all room.
 	minArriveTime = 100 * time.Millisecond
-	// arrivingPerSlot is the number of streams without a slot for each
-	// slot.
+	// arrivingPerSlot times the number of slots is the maximum number of streams
+	// without a slot.
 	arrivingPerSlot = 8
-	// minSlotTime is the time for which a peer keeps its slot while it
-	// does not read.
+	// minSlotTime is the time for which a peer keeps its slot while it does not
+	// read.
 	minSlotTime = 100 * time.Millisecond
-	// maxSlotWait is the maximum time that a request waits for a slot. A
-	// stream takes milliseconds, so if a whole cluster joins through one
-	// seed at once, all of them get a slot.
+	// maxSlotWait is the maximum time that a request waits for a slot. A stream
+	// takes milliseconds, so if a whole cluster joins through one seed at once,
+	// all requests get a slot.
 	maxSlotWait = time.Second
 	// writeChunkBytes is the number of bytes that are written before the
 	// time is checked again.
@@ -118,7 +118,7 @@ func (t *peerStreams) admit(conn *conn) *peerStream {
 	return s
 }
 
-// slowest returns the stream to replace out of those in a stage, or nil.
+// slowest returns the stream to replace among the streams in a stage, or nil.
 func (t *peerStreams) slowest(in stage) (v *peerStream) {
 	for s := range t.open {
 		switch {
@@ -188,7 +188,7 @@ func (s *peerStream) takeSlot(closing <-chan struct{}) bool {
 	}
 }
 
-// enter gives s a slot, that of another stream if necessary, or returns the
+// enter gives s a slot, which it may take from another stream, or returns the
 // time after which to try again.
 func (s *peerStream) enter() time.Duration {
 	t := s.all
@@ -247,8 +247,8 @@ func (s *peerStream) interrupt() {
 
 func (s *peerStream) stopReading() { _ = s.SetReadDeadline(longAgo) }
 
-// extend sets a deadline of the stream to that of the peer. Under the lock, it
-// cannot undo that of stopReading.
+// extend gives the stream the peer's deadline. It holds all.mu, so that it
+// cannot undo the deadline of stopReading.
 func (s *peerStream) extend(set func(time.Time) error) error {
 	s.all.mu.Lock()
 	defer s.all.mu.Unlock()
@@ -264,7 +264,7 @@ func (s *peerStream) addMoved(n int) {
 	s.moved += int64(n)
 }
 
-// wasReplaced reports whether another stream has got the room of this one.
+// wasReplaced reports whether another stream has replaced s.
 func (s *peerStream) wasReplaced() bool {
 	s.all.mu.Lock()
 	defer s.all.mu.Unlock()

@@ -117,35 +117,35 @@ func TestYoungStreamsStay(t *testing.T) {
 	})
 }
 
-// A complete request waits for a slot, which a peer that does not read its
-// response loses after a minimum time.
+// A complete request waits for a slot. A peer that does not read its response
+// loses its slot after a minimum time.
 func TestSlotsAreKeptForAWhile(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		table := newPeerStreams(1, new(atomic.Uint64))
-		slot := func(from string, closing chan struct{}) (s *peerStream, ok bool, took time.Duration) {
+		request := func(from string, closing chan struct{}) (s *peerStream, ok bool, took time.Duration) {
 			end, _ := newPipe(t, from)
 			s, start := table.admit(&conn{Conn: end, closers: newClosers()}), time.Now()
 			ok = s.takeSlot(closing)
 			return s, ok, time.Since(start)
 		}
-		first, _, _ := slot("a", nil)
+		first, _, _ := request("a", nil)
 		first.setStage(responding)
-		s, ok, took := slot("b", nil)
+		s, ok, took := request("b", nil)
 		synctest.Wait()
 		if !ok || took != minSlotTime || !first.Conn.(*pipeEnd).closed.Load() {
 			t.Fatalf("a slot after %v: %v", took, ok)
 		}
-		if _, ok, took := slot("c", nil); ok || took != maxSlotWait { // b waits for this node
+		if _, ok, took := request("c", nil); ok || took != maxSlotWait { // b waits for this node
 			t.Errorf("%v after %v, want none after %v", ok, took, maxSlotWait)
 		}
 		time.AfterFunc(maxSlotWait/2, s.release)
-		s, ok, took = slot("d", nil)
+		s, ok, took = request("d", nil)
 		if !ok || took != maxSlotWait/2 {
 			t.Errorf("%v after %v", ok, took)
 		}
 		closing := make(chan struct{})
 		close(closing)
-		if _, ok, took := slot("e", closing); ok || took != 0 {
+		if _, ok, took := request("e", closing); ok || took != 0 {
 			t.Errorf("closing: %v after %v", ok, took)
 		}
 		s.release()

@@ -47,7 +47,7 @@ func (p *Port) acceptStreams() {
 }
 
 // serve answers the request of a peer's stream. After a message of a member, it
-// reads the next one.
+// reads the next request.
 func (p *Port) serve(s *peerStream) {
 	ctx, cancel := context.WithTimeout(p.Context, p.cfg.StreamTimeout)
 	defer cancel()
@@ -78,8 +78,8 @@ func (p *Port) serveRequests(ctx context.Context, s *peerStream) {
 	}
 }
 
-// respond answers the request in a frame. It returns true if another one may
-// follow.
+// respond answers the request in a frame. It returns true if another request
+// may follow.
 func (p *Port) respond(ctx context.Context, s *peerStream, frame *unopenedFrame) (more bool, err error) {
 	if !s.takeSlot(p.Closing) {
 		frame.free()

@@ -43,8 +43,8 @@ type unopened struct {
 	byHost map[netaddr.Network]int // bytes
 }
 
-// unopenedFrame is a frame on its way from a stream to the Envelope. One goroutine uses
-// it.
+// unopenedFrame is a frame on its way from a stream to the Envelope. One
+// goroutine uses it.
 type unopenedFrame struct {
 	all       *unopened
 	host      netaddr.Network
@@ -158,7 +158,8 @@ func (f *unopenedFrame) reserve() bool {
 }
 
 // slowest returns the frame to give way: of the host with the most bytes, the
-// one that is closest to the end of its time. Complete ones are opened soon.
+// frame that is closest to the end of its time. Complete frames are opened
+// soon.
 func (u *unopened) slowest() (v *unopenedFrame) {
 	for f := range u.frames {
 		switch {

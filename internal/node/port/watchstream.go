@@ -30,7 +30,7 @@ const (
 )
 
 // keepAlive keeps the entry of an idle stream in firewalls and address
-// translators. Those of large clouds forget one after 350 seconds or more.
+// translators. In large clouds they forget an entry after 350 seconds or more.
 var keepAlive = net.KeepAliveConfig{Enable: true, Idle: 2 * time.Minute, Interval: 10 * time.Second, Count: 3}
 
 // Watch is the stream to a member that this node watches.
@@ -59,8 +59,8 @@ func (p *Port) Greet(a watch.Action, self wire.Sender, limit time.Duration) (gre
 	return &Watch{conn}, watch.Greeted, epoch
 }
 
-// askGreeting says which process this node wants to watch, and returns the epoch
-// of the one that responds.
+// askGreeting says which process this node wants to watch, and returns the
+// epoch of the process that responds.
 func (p *Port) askGreeting(ctx context.Context, conn *conn, a watch.Action, self wire.Sender) (epoch uint64, err error) {
 	request := &wire.Message{Kind: protocol.Watch, Seq: max(a.ID, 1), Target: a.Name, Sender: self}
 	*protocol.TargetEpoch(request) = a.Epoch
@@ -183,8 +183,8 @@ func newWatchers() *watchers {
 	return w
 }
 
-// enter adds a stream. It replaces an earlier one of the same member, so that a
-// host that repeats requests does not use up the budget.
+// enter adds a stream. It replaces an earlier stream of the same member, so
+// that a host that repeats requests does not use up the budget.
 func (w *watchers) enter(name string, c *conn) bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()

@@ -13,18 +13,18 @@ import (
 )
 
 // A list of seeds may have hundreds of addresses, for example from DNS, of
-// which most are silent: their hosts are gone. A stream to such an address takes
-// seconds to fail, so only a few can be open at the same time. A packet costs
-// nothing. So if there are many seeds, each gets some packets that ask whether a
-// node runs there, and those that respond are contacted before all others. The
-// others are contacted all the same, because a firewall may block packets.
+// which most are silent: their hosts are gone. A stream to such an address
+// takes seconds to fail, so only a few can be open at the same time. A packet
+// costs nothing. So if there are many seeds, each gets some packets that ask
+// whether a node runs there, and the seeds that respond are contacted first.
+// The silent seeds are contacted all the same, because a firewall may block
+// packets.
 
 const (
-	// crowd is the number of seeds from which on they get packets first, and
-	// the maximum number of silent ones to which streams are open at the same
-	// time.
+	// crowd is the number of seeds above which they get packets first, and the
+	// maximum number of silent seeds to which streams are open at the same time.
 	crowd = 32
-	// maxResponsive is the maximum number of those that have responded.
+	// maxResponsive is the same maximum for the seeds that have responded.
 	maxResponsive = 8
 	// silentDialTime is the maximum time to open a stream to one of many
 	// seeds. It leaves time for the first retransmission of TCP.
@@ -67,9 +67,9 @@ func (j *Joiner) newContact(enough int) *contact {
 	return &contact{Joiner: j, enough: enough, silent: make(chan struct{}, crowd), responsive: make(chan struct{}, maxResponsive)}
 }
 
-// add exchanges member lists with seeds until enough of all have accepted this
-// node. The channel receives one result for each, and has room for all. Seeds
-// that are members of this cluster by then need not be contacted.
+// add exchanges member lists with seeds until enough seeds have accepted this
+// node. The channel receives one result for each seed, and has room for all.
+// Seeds that are members of this cluster by then need not be contacted.
 func (c *contact) add(ctx context.Context, seeds []seed) <-chan contacted {
 	c.added += len(seeds)
 	results, crowded := make(chan contacted, len(seeds)), c.added > crowd

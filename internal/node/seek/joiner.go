@@ -1,5 +1,6 @@
-// Package seek looks up seeds and contacts them: a [Joiner] for a call of Join, and
-// a [Seeker] in the background. It reaches the protocol only through a [Node].
+// Package seek looks up seeds and contacts them: a [Joiner] for a call of Join,
+// and a [Seeker] in the background. It reaches the protocol only through a
+// [Node].
 package seek
 
 import (
@@ -20,9 +21,9 @@ import (
 // Node is all that this package may do with its node. The methods are called
 // concurrently.
 type Node interface {
-	Situation() core.Situation
-	// Knock asks in a packet whether a node runs at addr. The loop calls
-	// responded, at most once.
+	Situation() core.Situation // core.Gone if the node is closed
+	// Knock asks in a packet whether a node runs at addr. responded is called at
+	// most once, under the node's lock, and must not block.
 	Knock(ctx context.Context, addr string, responded func()) error
 	// Recognize checks that the address of a member in the snapshot is still of
 	// this cluster. member is "" for a seed that the user has given.
@@ -103,8 +104,9 @@ func (j *Joiner) contactAll(ctx context.Context, texts []string) <-chan contacte
 	return all
 }
 
-// joinProblem returns the reason why a seed has not accepted this node. abandoned
-// reports that Join has stopped waiting, which is not the fault of the seed.
+// joinProblem returns the reason why a seed has not accepted this node.
+// abandoned reports that Join has stopped waiting, which is not the fault of
+// the seed.
 func (j *Joiner) joinProblem(r contacted, abandoned bool) error {
 	e, _ := errors.AsType[seedError](r.err)
 	if d, undialed := errors.AsType[cause.DialError](r.err); undialed && !errors.Is(d, context.Canceled) {
@@ -117,7 +119,8 @@ func (j *Joiner) joinProblem(r contacted, abandoned bool) error {
 }
 
 // notJoined returns the error of a Join that no seed has accepted. ended is the
-// error of its context, or nil.
+// error of its context, or nil. Without problems, there was no seed but this
+// node, and the result is nil.
 func notJoined(problems []error, ended error) error {
 	if len(problems) == 0 {
 		return nil

@@ -20,8 +20,8 @@ const (
 	// maxLookups is the maximum number of host names that are looked up at
 	// the same time.
 	maxLookups = 64
-	// batchTime is the maximum time that the addresses of one seed wait for
-	// those of the others.
+	// batchTime is the maximum time that the addresses of one seed wait for the
+	// other look-ups.
 	batchTime = 100 * time.Millisecond
 )
 
@@ -32,9 +32,9 @@ type lookedUp struct {
 	err   error
 }
 
-// resolve yields the addresses of all seeds, without repetitions and our own.
-// They come in batches, so that a slow name neither delays the others nor has to
-// be given up for them.
+// resolve yields the addresses of all seeds, without repetitions and the
+// address of this node. They come in batches, so that a slow name neither
+// delays the others nor has to be given up for them.
 func (j *Joiner) resolve(ctx context.Context, texts []string) iter.Seq2[[]seed, []error] {
 	texts = slices.DeleteFunc(slices.Clone(texts), func(text string) bool { return text == "" })
 	return func(yield func([]seed, []error) bool) {
@@ -73,8 +73,8 @@ func (j *Joiner) resolve(ctx context.Context, texts []string) iter.Seq2[[]seed, 
 	}
 }
 
-// nextBatch waits for one of the pending results, and returns it with those that
-// follow within batchTime, in the order of their seeds.
+// nextBatch waits for one of the pending results, and returns it with the
+// results that follow within batchTime, in the order of their seeds.
 func nextBatch(results <-chan lookedUp, pending int) []lookedUp {
 	batch := []lookedUp{<-results}
 	timer := time.NewTimer(batchTime)

@@ -51,8 +51,8 @@ func CheckSeed(text string) error {
 // errNoResponseYet reports a seed that Join has stopped waiting for.
 var errNoResponseYet = errors.New("no response yet")
 
-// seedError is the error of one seed. Those with a lower rank are more likely to
-// show why a node cannot join.
+// seedError is the error of one seed. An error with a lower rank is more likely
+// to show why a node cannot join.
 type seedError struct {
 	error
 	rank int

@@ -29,8 +29,8 @@ var (
 	errNoSeeds      = errors.New("swim: the list is empty")
 )
 
-// Seeker contacts the seeds and the members in the snapshot in the background, by
-// the rule of [core.SeedSchedule].
+// Seeker contacts the seeds and the members in the snapshot in the background,
+// by the rule of [core.SeedSchedule].
 type Seeker struct {
 	*Joiner
 	seeds    []string                                // Config.Seeds
@@ -81,8 +81,8 @@ func (s *Seeker) Seek(interval time.Duration) {
 // Tried reports whether the seeds were contacted once.
 func (s *Seeker) Tried() bool { return s.tried.Load() }
 
-// OnlySelf reports whether the seeds and the snapshot have no other address than
-// that of this node.
+// OnlySelf reports whether the seeds and the snapshot have no address but this
+// node's own.
 func (s *Seeker) OnlySelf() bool { return s.only.Load() }
 
 // Problems returns why the configured seeds yield no address, and why none has
@@ -253,8 +253,8 @@ func (s *Seeker) resolveSome(ctx context.Context, texts []string) (found []seed,
 	return found, problems
 }
 
-// callDiscover calls Config.Discover, if there is one. A call that does not
-// return in time is left alone, and there is no other until it has returned.
+// callDiscover calls Config.Discover, if it is set. A call that does not return
+// in time is left alone, and no other call begins until it has returned.
 func (s *Seeker) callDiscover(ctx context.Context) ([]string, error) {
 	if s.discover == nil {
 		return nil, nil

@@ -40,9 +40,9 @@ type pastMember struct {
 
 const (
 	snapshotMagic = "swim-snapshot "
-	// maxBytes is the maximum size of a file that is read. A file
-	// with maxMembers is smaller, even with the longest names and
-	// addresses and all of their bytes escaped.
+	// maxBytes is the maximum size of a file that is read. A file with maxMembers
+	// is smaller, even with the longest names and addresses and all of their bytes
+	// escaped.
 	maxBytes = 4 << 20
 )
 
@@ -91,8 +91,8 @@ func decodePast(data []byte) (Past, error) {
 	return p, nil
 }
 
-// readPast reads a snapshot. If there is no file or an empty one, the result is
-// empty.
+// readPast reads a snapshot. If there is no file or the file is empty, the
+// result is empty.
 func readPast(path string) (Past, error) {
 	data, err := textfile.ReadBytes(path, maxBytes, func(info fs.FileInfo) error {
 		switch {

@@ -21,20 +21,19 @@ import (
 )
 
 const (
-	// maxMembers is the maximum number of members in a snapshot. Of
-	// a larger cluster it has some: one that responds is enough to find the
-	// others.
+	// maxMembers is the maximum number of members in a snapshot. A larger cluster
+	// is sampled: one member that responds is enough to find the others.
 	maxMembers = 1024
-	// writeDelay is the time that a change waits for others before the
-	// snapshot is written, and writeInterval the minimum time between
-	// two writes. One that has failed is repeated at that interval.
+	// writeDelay is the time that a change waits for others before the snapshot is
+	// written, and writeInterval the minimum time between two writes. A failed
+	// write is repeated at that interval.
 	writeDelay    = time.Second
 	writeInterval = 10 * time.Second
 )
 
-// Keeper writes the file when members change. Its content may be outdated, so
-// it is only used as a list of addresses to contact, and as a lower bound of
-// the epoch.
+// Keeper writes the file when members change. The file's content may be
+// outdated, so it is only used as a list of addresses to contact, and as a
+// lower bound of the epoch.
 type Keeper struct {
 	*support.Env
 	path      string
@@ -47,13 +46,13 @@ type Keeper struct {
 	last    Past // as read or written last
 	failing bool
 	written string // the path of the last write
-	taken   error  // why that is not the configured one, or nil
+	taken   error  // why written is not the configured path, or nil
 }
 
 // State is the result of the last write of the snapshot.
 type State struct {
 	Path string
-	// Err is why it has failed, and Taken why it went to another file.
+	// Err is why the write has failed, and Taken why it went to another file.
 	Err, Taken error
 }
 
@@ -65,8 +64,8 @@ func Read(path, cluster, name string, now uint64) Past {
 	return at.Past
 }
 
-// New writes the file at once, before the new epoch is announced: if the
-// epoch was lost, the next process could use it again.
+// New returns a Keeper that has written the file already, before the new epoch
+// is announced: if the epoch was lost, the next process could use it again.
 func New(e *support.Env, d *directory.Directory, path string, p Past) *Keeper {
 	s := &Keeper{Env: e, path: path, directory: d, retries: make(support.Retries), last: p}
 	s.state.Store(new(State))
@@ -88,13 +87,13 @@ func (s *Keeper) Members() map[string]string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	names := make(map[string]string, len(s.last.Members))
-	for _, m := range slices.Backward(s.last.Members) { // the live ones are first, and win
+	for _, m := range slices.Backward(s.last.Members) { // live members are first, and win
 		names[m.Addr] = cmp.Or(m.Name, m.Addr)
 	}
 	return names
 }
 
-// Has reports whether a member has that name.
+// Has reports whether a member in the snapshot has that name.
 func (s *Keeper) Has(name string) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -193,8 +192,8 @@ func (s *Keeper) write() error {
 	return nil
 }
 
-// present returns the content of the next snapshot: the live members, and after
-// them the failed ones, which are the ones to look for if this part of the
+// present returns the content of the next snapshot: the live members, and then
+// the failed members, which the node has to look for if this part of the
 // network was cut off. If no other member is alive, the previous members stay.
 func (s *Keeper) present() Past {
 	self := s.directory.Local()
@@ -206,8 +205,8 @@ func (s *Keeper) present() Past {
 	return p
 }
 
-// others returns the other members in any of the states, except those with an
-// address that the file cannot hold.
+// others returns the other members in any of the states, unless the file cannot
+// hold their address.
 func (s *Keeper) others(states ...wire.State) (others []wire.Member) {
 	for _, m := range s.directory.List() {
 		if m.Name != s.directory.Self() && slices.Contains(states, m.State) && utf8.ValidString(m.Addr) {

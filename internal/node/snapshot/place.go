@@ -15,9 +15,9 @@ import (
 //	anything else, or unreadable      leave it, and keep none
 
 const (
-	// maxSnapshotLead is the maximum difference between the epoch in a
-	// snapshot and the system's clock. A larger one comes from a clock that
-	// was wrong, and other members would not accept a higher epoch.
+	// maxSnapshotLead is the maximum difference between the epoch in a snapshot
+	// and the system's clock. A larger difference comes from a clock that was
+	// wrong, and other members would not accept a higher epoch.
 	maxSnapshotLead = 1 << 60
 	// clockSet is in 2001. A clock before it has not been set since the
 	// host started, and says nothing about an epoch.
@@ -29,11 +29,11 @@ type place struct {
 	Past   // the usable part of the files there
 	path   string
 	damage error // why the file has to be set aside, or nil
-	taken  error // why path is not the configured one, or nil
+	taken  error // why path is not the configured path, or nil
 }
 
 // findPlace returns the place for the snapshot of a node. now is its epoch, or
-// that of the clock before it has one.
+// the epoch by the clock before the node has started.
 func findPlace(path, cluster, name string, now uint64) (place, error) {
 	cluster = string([]rune(cluster)) // JSON replaces invalid UTF-8 in the same way
 	first, err := readPlace(path, now)

@@ -6,11 +6,13 @@ import (
 	"runtime/debug"
 )
 
-// The code of a user can panic, and it can end its goroutine with runtime.Goexit,
-// which t.FailNow and t.Fatal do as well. Neither may end the other callbacks, or
-// the node, without a trace. So each callback runs in a goroutine that can be
-// replaced, and the following code counts and logs what happened.
+// The code of a user can panic, and it can end its goroutine with
+// runtime.Goexit, which t.FailNow and t.Fatal do as well. Neither may end the
+// other callbacks, or the node, without a trace. So each callback runs in a
+// goroutine that can be replaced, and the following code counts and logs what
+// happened.
 
+// Advice is the remedy for a callback or a layer that has ended its goroutine.
 const Advice = "runtime.Goexit, t.FailNow and t.Fatal end the goroutine that calls them; call them only in your own"
 
 // Ended counts and logs a callback that has not returned. panicked is the result

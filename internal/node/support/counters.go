@@ -7,8 +7,8 @@ import (
 	"github.com/swim-go/swim/internal/envelope"
 )
 
-// Counters are those that the goroutines of a node increase. The fields have
-// the names of the fields of swim.Stats and swim.Drops, where they are
+// Counters has the counters that the goroutines of a node increase. The fields
+// have the names of the fields of swim.Stats and swim.Drops, where they are
 // documented.
 type Counters struct {
 	PacketsIn, PacketBytesIn, PacketsOut, PacketBytesOut               atomic.Uint64

@@ -22,7 +22,7 @@ type Env struct {
 	Log      *Log
 	Counters *Counters
 	Random   *rand.Rand
-	Began    time.Time
+	Began    time.Time // when the node started
 
 	warnings *ratelimit.Limiter
 }
@@ -49,7 +49,7 @@ func NewEnv(logger Logger) (*Env, context.CancelFunc, error) {
 // process.
 func (e *Env) Elapsed() time.Duration { return time.Since(e.Began) }
 
-// MayWarn limits the log records that packets from anywhere can cause.
+// MayWarn reports whether a warning that any host can cause is within its rate.
 func (e *Env) MayWarn() bool { return e.warnings.Allow(e.Elapsed(), "") }
 
 // sharedSource makes a rand.Rand safe for concurrent use: the source is all of

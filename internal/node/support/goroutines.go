@@ -1,8 +1,6 @@
 package support
 
-import (
-	"time"
-)
+import "time"
 
 // restartPause is the time after which Run replaces a goroutine that has ended.
 const restartPause = 5 * time.Millisecond

@@ -12,17 +12,17 @@ import (
 )
 
 // maxLogRecords is the maximum number of log records that wait for the Logger.
-// Later ones are dropped.
+// Later records are dropped.
 const maxLogRecords = 256
 
-// Log writes to the Logger from a goroutine of its own, so that a
-// Logger that blocks, because of a full pipe or a broken disk, does not stop
-// the protocol and make the node look failed. The goroutine exists only while there is
+// Log writes to the Logger from a goroutine of its own, so that a Logger that
+// blocks, because of a full pipe or a broken disk, does not stop the protocol
+// and make the node look failed. The goroutine exists only while there is
 // something to write. Any goroutine may add a record.
 type Log struct {
 	logger   Logger
 	counters *Counters
-	changes  *directory.Subscription // nil until start
+	changes  *directory.Subscription // nil until Start
 
 	mu      sync.Mutex // guards all below
 	records []record
@@ -71,6 +71,7 @@ func (l *Log) wants(level slog.Level) bool {
 	return true
 }
 
+// Debug, Info, Warn and Error queue a record, or drop it if the queue is full.
 func (l *Log) Debug(msg string, args ...any) { l.add(l.logger.Debug, msg, args) }
 func (l *Log) Info(msg string, args ...any)  { l.add(l.logger.Info, msg, args) }
 func (l *Log) Warn(msg string, args ...any)  { l.add(l.logger.Warn, msg, args) }
@@ -97,7 +98,7 @@ func (l *Log) wake() {
 	l.look()
 }
 
-// Close makes the last record follow those that wait. It does not wait for that, since
+// Close queues the last record. It does not wait until that is written, since
 // the Logger may be blocked.
 func (l *Log) Close() {
 	l.mu.Lock()
@@ -117,7 +118,8 @@ func (l *Log) look() {
 	}
 }
 
-// run writes until nothing waits. If the Logger ends this goroutine, another one goes on.
+// run writes until nothing waits. If the Logger ends this goroutine, a new
+// goroutine continues.
 func (l *Log) run() {
 	ended := false
 	defer func() {
@@ -151,8 +153,8 @@ func (l *Log) goOn() bool {
 	return l.running
 }
 
-// writeRecords writes the records that wait, but none that are added meanwhile: if the
-// Logger is slow, changes of members must not wait for all of them.
+// writeRecords writes the records that wait, but none that are added meanwhile:
+// if the Logger is slow, changes of members must not wait for all of them.
 func (l *Log) writeRecords() {
 	for left := l.waiting(); left > 0; left-- {
 		l.mu.Lock()
@@ -164,7 +166,8 @@ func (l *Log) writeRecords() {
 	}
 }
 
-// waiting returns the number of records that wait. If there are none, it frees their memory.
+// waiting returns the number of records that wait. If there are none, it frees
+// their memory.
 func (l *Log) waiting() int {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -188,7 +191,7 @@ func (l *Log) logChanges() {
 	}
 }
 
-// Logger is that of the root package.
+// Logger is the same interface as swim.Logger.
 type Logger interface {
 	Debug(msg string, args ...any)
 	Info(msg string, args ...any)

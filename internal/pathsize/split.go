@@ -129,7 +129,7 @@ func (m *Machine) streamUpdates(now time.Duration, addr string, updates []wire.U
 	period := m.cfg.ProbeInterval
 	m.nextStream = max(m.nextStream, now-period/4) + period/updateStreams
 	if to, ok := m.memberAt(addr); ok {
-		m.ping(to.Name, addr, protocol.FirstPathSeq).Updates = updates
+		m.ping(to.Name, addr, protocol.FirstWatchSeq).Updates = updates // its ack must not end a check
 		m.packets[len(m.packets)-1].Stream = true
 	}
 }

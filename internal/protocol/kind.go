@@ -66,7 +66,6 @@ const (
 	kinds = iota
 )
 
-
 // ValidKind reports whether kind is one of the kinds above.
 func ValidKind(kind uint8) bool { return kind >= 1 && kind <= kinds }
 

@@ -38,15 +38,13 @@ func Seek(s *Sim, seeds ...string) *Seekers {
 	return k
 }
 
-// Start makes a node look for members until its process ends.
+// Start makes a node look for members until its process ends. Call it once in
+// each life of the node.
 func (k *Seekers) Start(n *Node) {
 	x := &seeker{Seekers: k, n: n, life: n.life, schedule: core.NewSeedSchedule(k.s.Params.SeedInterval), open: make(map[uint32]bool)}
 	k.seeking[n] = x
 	x.after(0, x.round)
 }
-
-// Stop makes a node cease to look for members.
-func (k *Seekers) Stop(n *Node) { delete(k.seeking, n) }
 
 // seeker looks for members during one life of a node, in rounds. A round ends
 // when each of its seeds has responded, has failed or was skipped.
@@ -65,7 +63,7 @@ type seeker struct {
 func (x *seeker) after(delay time.Duration, fn func()) {
 	x.s.At(x.s.now+delay, func() {
 		switch {
-		case x.seeking[x.n] != x || !x.n.up || x.n.life != x.life || x.n.leaving:
+		case !x.n.up || x.n.life != x.life || x.n.leaving:
 		case x.n.stall == frozen: // its timer is late
 			x.after(core.MinSeedPause, fn)
 		default:

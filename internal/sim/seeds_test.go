@@ -191,14 +191,13 @@ func TestWhoIsCutOffAsks(t *testing.T) {
 	}
 }
 
-// A node that crashes, leaves or is stopped asks no more, even in the middle of a round.
-// It can be started again.
+// A node that crashes or leaves asks no more, even in the middle of a round. It
+// can be started again.
 func TestSeekingEnds(t *testing.T) {
 	for name, end := range map[string]func(k *Seekers, n *Node){
 		"crash":   func(k *Seekers, n *Node) { k.s.Crash(n) },
 		"leave":   func(k *Seekers, n *Node) { k.s.Leave(n) },
 		"restart": func(k *Seekers, n *Node) { k.s.Crash(n); k.s.Start(n.Name) },
-		"stop":    func(k *Seekers, n *Node) { k.Stop(n) },
 	} {
 		for at := range 20 {
 			s := New(1)

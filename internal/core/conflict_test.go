@@ -101,3 +101,36 @@ func TestRespondingInPlaceOfTheSuccessor(t *testing.T) {
 		}
 	}
 }
+
+// While members report a later process, this process reminds it of the conflict
+// every few periods.
+func TestRemindersOfAConflict(t *testing.T) {
+	const periods = 3*core.ConflictPeriods + 2
+	for name, want := range map[string]int{"reported": 3, "only contacted": 0, "reported once": 0, "ended": 0, "left": 0, "guest": 0} {
+		b, other := newBench(t, func(c *core.Config) { c.NoReminders = name == "guest" }), later(9, 0, wire.Alive)
+		other.Addr = "elsewhere"
+		b.meet("b")
+		reminders := 0
+		for i := range periods {
+			switch {
+			case name == "only contacted":
+				b.receive("self", wire.Message{Kind: protocol.Gossip, Sender: wire.Sender{Name: "self", Epoch: 9}, Updates: []wire.Update{other}})
+			case name != "reported once" || i == 0:
+				b.gossip("b", other)
+			}
+			if name == "ended" {
+				b.m.NamesakeChecked(b.now, false)
+			} else if name == "left" && i == 0 {
+				b.m.Leave(b.now)
+			}
+			for _, p := range b.until(b.now + core.LAN().ProbeInterval) {
+				if p.To == other.Addr && p.Msg.Updates[0].Epoch == 1 && *protocol.Receiver(p.Msg) == protocol.NameHash("self") {
+					reminders++
+				}
+			}
+		}
+		if reminders != want || b.m.Namesake().Addr != other.Addr || b.m.Replaced() == (name == "only contacted") {
+			t.Errorf("%s: %d reminders, want %d; %+v, replaced: %v", name, reminders, want, b.m.Namesake(), b.m.Replaced())
+		}
+	}
+}

@@ -93,7 +93,7 @@ func (m *Machine) Namesake() Namesake { return m.refutation.namesake.Namesake }
 // name.
 func (m *Machine) Replaced() bool { return m.refutation.replaced() }
 
-// NamesakeChecked reports whether the Namesake still runs at its address.
+// NamesakeChecked tells the Machine whether the Namesake still runs.
 func (m *Machine) NamesakeChecked(now time.Duration, runs bool) {
 	m.begin(now)
 	m.refutation.namesakeChecked(runs)

@@ -2,13 +2,10 @@ package scenario
 
 import (
 	"context"
-	"crypto/ed25519"
-	"crypto/rand"
 	"crypto/tls"
-	"crypto/x509"
 	"hash/crc32"
 	"maps"
-	mathrand "math/rand/v2"
+	"math/rand/v2"
 	"net"
 	"net/http/httptrace"
 	"net/netip"
@@ -18,6 +15,7 @@ import (
 
 	"github.com/swim-go/swim"
 	"github.com/swim-go/swim/codec/gomsgpack"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/security"
 	"github.com/swim-go/swim/selector"
 	"github.com/swim-go/swim/transport"
@@ -40,6 +38,10 @@ var sealers = map[string]func(*security.Keyring) *security.KeyedSealer{
 	"": security.NewSealer, "aes-gcm": security.NewAESGCM, "hmac": security.NewHMAC,
 }
 
+// authority is made in real time, so it outlasts each run: virtual time begins
+// in the year 2000.
+var authority = testenv.Authority()
+
 // layers has the choices of a plan. It is never changed.
 type layers map[string]string
 
@@ -55,8 +57,6 @@ func (l layers) with(layer, value string) layers {
 
 func (l layers) names() []string { return slices.Sorted(maps.Keys(l)) }
 
-func (l layers) overTCP() bool { return l["transport"] == "tcp" || l["transport"] == "tls" }
-
 // apply gives a process the layers, except the sealer. cfg has its name.
 func (l layers) apply(cfg *swim.Config, s *socket) (err error) {
 	cfg.Codec = map[string]swim.Codec{"gomsgpack": gomsgpack.Codec{}}[l["codec"]]
@@ -71,7 +71,9 @@ func (l layers) apply(cfg *swim.Config, s *socket) (err error) {
 	case "tcp":
 		cfg.Transport, err = transport.ListenTCP(tcp)
 	case "tls":
-		cfg.Transport, err = transport.ListenTLS(transport.TLSConfig{TCPConfig: tcp, TLS: certify(cfg.Name)})
+		own := testenv.TLS(testenv.Member(365*24*time.Hour, cfg.Name), &authority)
+		own.CurvePreferences = []tls.CurveID{tls.X25519} // the cheapest
+		cfg.Transport, err = transport.ListenTLS(transport.TLSConfig{TCPConfig: tcp, TLS: own})
 	}
 	return err
 }
@@ -80,7 +82,7 @@ func (l layers) apply(cfg *swim.Config, s *socket) (err error) {
 func (l layers) felt(all links) links {
 	for _, from := range all {
 		for i, to := range from {
-			if l.overTCP() {
+			if l["transport"] == "tcp" || l["transport"] == "tls" {
 				from[i] = link{noPackets: to.noStreams, noStreams: to.noStreams, noRoute: to.noRoute, delay: to.delay}
 			} else if l["transport"] == "packets" { // no stream makes up for a lost packet
 				from[i].noStreams = to.noPackets || to.loss > 0 || to.mtu > 0
@@ -114,22 +116,6 @@ func (s *socket) dialTCP(ctx context.Context, network, to string) (net.Conn, err
 	return c, err
 }
 
-// certify returns a certificate for a name, of an authority that all share.
-func certify(name string) *tls.Config {
-	key := ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize))
-	end := time.Now().AddDate(1, 0, 0)
-	ca := &x509.Certificate{NotAfter: end, IsCA: true, BasicConstraintsValid: true}
-	der, _ := x509.CreateCertificate(rand.Reader, ca, ca, key.Public(), key) // an error fails each handshake
-	ca, _ = x509.ParseCertificate(der)
-	der, _ = x509.CreateCertificate(rand.Reader, &x509.Certificate{DNSNames: []string{name}, NotAfter: end}, ca, key.Public(), key)
-	roots := x509.NewCertPool()
-	roots.AddCert(ca)
-	return &tls.Config{
-		RootCAs: roots, Certificates: []tls.Certificate{{Certificate: [][]byte{der}, PrivateKey: key}},
-		CurvePreferences: []tls.CurveID{tls.X25519}, // the cheapest
-	}
-}
-
 // zoned derives three zones from the names, since plans use the metadata.
 type zoned struct{ selector.Zoned }
 
@@ -141,7 +127,7 @@ func zoneOf(name string) string { return strconv.Itoa(int(crc32.ChecksumIEEE([]b
 
 func (*zoned) Neighbours() bool { return true }
 
-func (z *zoned) Add(ref wire.Ref, m wire.Member, rng *mathrand.Rand) {
+func (z *zoned) Add(ref wire.Ref, m wire.Member, rng *rand.Rand) {
 	m.Meta = zoneOf(m.Name)
 	z.Zoned.Add(ref, m, rng)
 }

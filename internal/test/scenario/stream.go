@@ -90,6 +90,8 @@ func (c *stream) Write(p []byte) (int, error) {
 	return written, err
 }
 
+// Unwrap saves the node a slow search by reflection.
+func (c *stream) Unwrap() any       { return c.Conn }
 func (c *stream) CloseWrite() error { return c.Conn.(interface{ CloseWrite() error }).CloseWrite() }
 
 func (c *stream) Close() error {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim"
+	"github.com/swim-go/swim/internal/test/testenv"
 )
 
 func TestEventsBeginWithTheMembersThereAre(t *testing.T) {
@@ -173,4 +174,25 @@ func TestClosedNodeForgetsReaders(t *testing.T) {
 		_ = nodes[0].Close()
 		n.pass(time.Minute)
 	})
+}
+
+// The member returns with a change of its own while it still receives nothing.
+func TestDeclaredFailedIsTold(t *testing.T) {
+	for range testenv.Rounds(2, 10) {
+		bubble(t, func(t *testing.T, n network) {
+			nodes := n.cluster("a", "b", "c")
+			heard := record(nodes[0], t.Context(), "a")
+			n.pass(5 * time.Second)
+			n.Cut([]string{"b", "c"}, []string{"a"})
+			n.waitLive(nodes[1], 2)
+			n.waitLive(nodes[2], 2)
+			_ = nodes[0].SetToken("new") // unlike metadata, it is announced at once
+			n.pass(500 * time.Millisecond)
+			n.Heal()
+			n.pass(10 * time.Second)
+			if !slices.Contains(heard.kinds(), swim.EventDeclaredFailed) {
+				t.Errorf("it is not told, and has the events %v", heard.kinds())
+			}
+		})
+	}
 }

@@ -16,6 +16,24 @@ import (
 	"github.com/swim-go/swim/wire"
 )
 
+// Faults without an attacker, and their tests:
+//
+//	a peer that stops reading            TestSlowStreamsHoldUpNobody, TestUnsentProbesAccuseNobody;
+//	                                     package transport: TestSlowPeerDelaysNobody
+//	a disk that is full under the log    TestBlockedLoggerHarmsNobody
+//	a delegate that blocks               TestBlockedDelegateHarmsNobody
+//	a delegate that panics               TestPanicInDelegateIsCounted
+//	a subscriber that does not read      package directory: TestUnreadSubscriptionStaysSmall
+//	a clock that jumps                   package security: TestClockSetBackIsNotFollowed and those beside it;
+//	                                     a node's own time is monotonic (clock.go)
+//	a process stopped and continued      TestStalledProcessLooksAtItsInboxFirst; internal/core: TestPauseRaisesNoSuspicion;
+//	                                     benchmarks/stall, with SIGSTOP
+//	an address taken over                the plan "a new member takes over an address";
+//	                                     internal/core: TestNoAckForAnotherMemberAtTheAddress
+//	two processes with one name          TestConflictIsToldToBoth
+//	restarted within a millisecond       TestRestartIsSeen
+//	half of the cluster at once          the plan "half of the cluster restarts"
+
 // attacker writes packets of its own making.
 type attacker struct {
 	network

@@ -3,7 +3,6 @@ package cluster_test
 import (
 	"context"
 	cryptorand "crypto/rand"
-	"fmt"
 	"io"
 	"log/slog"
 	"math/rand/v2"
@@ -22,16 +21,12 @@ import (
 // The reasons of failures.
 const (
 	reasonEnded  = "its process has ended"
-	reasonPaused = "its process is paused or hangs"
 	reasonSilent = "no response to the suspicion"
 )
 
-// pauseSetup describes a cluster on a local network.
+// pauseSetup describes a cluster of eight on a local network.
 type pauseSetup struct {
-	size   int
-	loss   float64
 	timing swim.Timing
-	limits swim.Limits
 	wrap   func(*transport.Memory) swim.Transport // may be nil
 }
 
@@ -47,9 +42,9 @@ type pauseCluster struct {
 
 func (s pauseSetup) start(t *testing.T) *pauseCluster {
 	c := &pauseCluster{Cluster: swimtest.NewCluster(t, 0, nil), t: t}
-	for range s.size {
+	for range 8 {
 		c.Start(func(_ int, cfg *swim.Config) {
-			cfg.Timing, cfg.Limits, cfg.Logger = s.timing, s.limits, slog.New(slog.DiscardHandler)
+			cfg.Timing, cfg.Logger = s.timing, slog.New(slog.DiscardHandler)
 			cfg.Delegate = swim.DelegateFuncs{Event: c.record}
 			if s.wrap != nil {
 				m, _ := c.Network.Listen(cfg.Name)
@@ -58,7 +53,7 @@ func (s pauseSetup) start(t *testing.T) *pauseCluster {
 		})
 	}
 	c.AwaitMembers()
-	c.Network.SetFaults(transport.Faults{Loss: s.loss, MinDelay: 200 * time.Microsecond, MaxDelay: 600 * time.Microsecond})
+	c.Network.SetFaults(transport.Faults{MinDelay: 200 * time.Microsecond, MaxDelay: 600 * time.Microsecond})
 	var seed [32]byte
 	_, _ = cryptorand.Read(seed[:])
 	c.random = rand.New(rand.NewChaCha8(seed))
@@ -126,11 +121,6 @@ func (c *pauseCluster) known(end func(), reasons ...string) time.Duration {
 // plainStreams has only the methods of a StreamTransport.
 type plainStreams struct{ swim.StreamTransport }
 
-// oneWay says that its packets use connections, as those of transport.TCP do.
-type oneWay struct{ *transport.Memory }
-
-func (oneWay) FromAnyPort() bool { return true }
-
 // halfCloseProxy ends a stream when this side stops writing, as many proxies
 // do.
 type halfCloseProxy struct{ *transport.Memory }
@@ -155,73 +145,18 @@ func (c halfCloseConn) Read(p []byte) (int, error) {
 	return n, err
 }
 
-var pauseSetups = map[string]pauseSetup{
-	"2":             {size: 2},
-	"3":             {size: 3, loss: 0.01},
-	"8":             {size: 8, loss: 0.05},
-	"32":            {size: 32, loss: 0.02},
-	"fast, 2":       {size: 2, timing: swim.Fast()},
-	"fast, 3":       {size: 3, loss: 0.01, timing: swim.Fast()},
-	"fast, 16":      {size: 16, loss: 0.05, timing: swim.Fast()},
-	"no watches":    {size: 8, timing: swim.Timing{DisableCrashDetection: true}},
-	"short streams": {size: 8, limits: swim.Limits{StreamTimeout: time.Second}},
-	"few streams":   {size: 8, limits: swim.Limits{Streams: 4}},
-	"wrapped":       {size: 8, wrap: func(m *transport.Memory) swim.Transport { return plainStreams{m} }},
-	"one way":       {size: 8, wrap: func(m *transport.Memory) swim.Transport { return oneWay{m} }},
-	"proxy":         {size: 8, wrap: func(m *transport.Memory) swim.Transport { return halfCloseProxy{m} }},
-}
-
-func TestPausesFailNoMember(t *testing.T) {
-	for name, s := range testenv.SampleByName("8", pauseSetups) {
+// The plans in scenario/testdata/pauses.txt cover transports without a wrapper.
+func TestPausesBehindWrappers(t *testing.T) {
+	testenv.Slow(t)
+	for name, wrap := range map[string]func(*transport.Memory) swim.Transport{
+		"wrapped": func(m *transport.Memory) swim.Transport { return plainStreams{m} },
+		"proxy":   func(m *transport.Memory) swim.Transport { return halfCloseProxy{m} },
+	} {
 		t.Run(name, func(t *testing.T) {
 			testenv.Virtual(t, func(t *testing.T) {
-				c := s.start(t)
+				c := pauseSetup{wrap: wrap}.start(t)
 				for _, seconds := range []time.Duration{5, 1, 3, 5, 4, 2, 5} {
-					c.pauseSome(1+c.random.IntN(min(s.size-1, 4)), seconds*time.Second)
-				}
-			})
-		})
-	}
-}
-
-// A node that hears no other one waits for the grace too, however short its
-// periods are.
-func TestPauseOfTheOnlyPeer(t *testing.T) {
-	testenv.Virtual(t, func(t *testing.T) {
-		timing := swim.Fast()
-		timing.PauseGrace = 20 * time.Second
-		c := pauseSetup{size: 2, timing: timing}.start(t)
-		c.pauseSome(1, timing.PauseGrace)
-		if took := c.known(func() { c.Pause(1) }, reasonPaused); took > 23*time.Second {
-			t.Errorf("a stopped process is known after %v", took)
-		}
-	})
-}
-
-func TestFastKnowsAVanishedHost(t *testing.T) {
-	testenv.Virtual(t, func(t *testing.T) {
-		c := pauseSetup{size: 32, loss: 0.01, timing: swim.Fast()}.start(t)
-		if took := c.known(func() { c.Vanish(0) }, reasonSilent); took > time.Second {
-			t.Errorf("known after %v", took)
-		}
-	})
-}
-
-func TestReasonsOfFailures(t *testing.T) {
-	for _, size := range []int{5, 32} {
-		t.Run(fmt.Sprint(size), func(t *testing.T) {
-			testenv.Virtual(t, func(t *testing.T) {
-				c := pauseSetup{size: size, loss: 0.01}.start(t)
-				if took := c.known(func() { c.Kill(0) }, reasonEnded); took > time.Second {
-					t.Errorf("a crash is known after %v", took)
-				}
-				c.sometime()
-				if took := c.known(func() { c.Pause(1) }, reasonPaused); took < 5*time.Second || took > 9*time.Second {
-					t.Errorf("a stopped process is known after %v", took)
-				}
-				c.sometime()
-				if took := c.known(func() { c.Vanish(2) }, reasonSilent); took > 6*time.Second {
-					t.Errorf("a vanished host is known after %v", took)
+					c.pauseSome(1+c.random.IntN(4), seconds*time.Second)
 				}
 			})
 		})
@@ -256,7 +191,7 @@ func TestProxyGivesNoGrace(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			testenv.Virtual(t, func(t *testing.T) {
-				c := pauseSetup{size: 8, timing: swim.Timing{DisableCrashDetection: !proxy.watches}}.start(t)
+				c := pauseSetup{timing: swim.Timing{DisableCrashDetection: !proxy.watches}}.start(t)
 				took := c.known(func() { c.Kill(0); c.proxyFor(0, proxy.serve) }, reasonEnded, reasonSilent)
 				if took > 5*time.Second {
 					t.Errorf("known after %v", took)

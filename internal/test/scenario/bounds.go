@@ -25,8 +25,8 @@ type bounds struct {
 	idleLimit float64
 }
 
-// pauseGrace is Timing.PauseGrace, which all presets share.
-const pauseGrace = 5 * time.Second
+// All presets share these values of Timing.
+const pauseGrace, forgetAfter = 5 * time.Second, time.Hour
 
 // bounds returns the figures of docs/guarantees.md, scaled by the preset. Each
 // case in which other layers keep less is stated here.

@@ -226,7 +226,8 @@ func (h *history) someEnded(from, to time.Duration, except string) bool {
 func failureIsTold(h *history) string {
 	for p, e := range h.failuresOfLiving() {
 		q := e.about
-		if !h.settled() || !p.survived() || !q.survived() || p.isolated(e.at) || overlaps(q.delayed, e.at-h.aftermath, e.at) {
+		if !h.settled() || !p.survived() || !q.survived() || p.isolated(e.at) || overlaps(q.delayed, e.at-h.aftermath, e.at) ||
+			h.healed-e.at > forgetAfter {
 			continue
 		}
 		// Another member may have told it of the same verdict before p learned of that.

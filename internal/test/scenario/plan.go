@@ -16,7 +16,7 @@
 // and the bounds are for up to four. Four members look at their seeds in each
 // SeedInterval, so a seed that few of them have takes longer.
 //
-// Plans have up to 40 nodes and faults of up to 2 minutes, or 10 with WAN.
+// Random plans have 2 to 40 nodes and faults of up to 2 minutes, 10 with WAN.
 // Streams stall but lose no data, clocks agree, and no two processes share a
 // name or an address at the same time. All nodes have the default layers and
 // preset, or those that the header names, such as transport=tls timing=wan.
@@ -91,8 +91,8 @@ type step struct {
 	at    time.Duration // after the cluster has formed
 	kind  kind
 	a, b  []int         // places
-	lasts time.Duration // of a fault, or of a series of calls
-	every time.Duration // a fault of links is on and off for that long; calls are repeated
+	lasts time.Duration // of a fault, or of a series of steps
+	every time.Duration // a fault of links is on and off for that long; other steps are repeated
 	n     int           // its unit depends on the kind
 
 	conditions []condition // of expect and await

@@ -107,7 +107,7 @@ func (r *run) form() {
 	processes := r.plan.nodes
 	for _, s := range r.plan.steps {
 		if slices.Contains(startKinds, s.kind) {
-			processes += len(s.a)
+			processes += len(s.a) * int(1+s.lasts/cmp.Or(s.every, never))
 		}
 	}
 	for range processes { // beforehand, since each takes some time
@@ -149,10 +149,6 @@ func (r *run) scheduleStep(s *step) {
 				r.setFaults(slices.DeleteFunc(r.faults, func(other *step) bool { return other == s }))
 			})
 		}
-	case slices.Contains(startKinds, s.kind):
-		for _, place := range s.a {
-			r.schedule(s.at, func() { r.start(place, s.kind, s.b...) })
-		}
 	default:
 		for at := s.at; at <= end; at += cmp.Or(s.every, never) {
 			for _, place := range s.a {
@@ -166,11 +162,10 @@ func (r *run) scheduleStep(s *step) {
 func (r *run) scheduleAtProcess(at time.Duration, place int, s *step) {
 	undo := func() {}
 	r.schedule(at, func() {
-		p := r.processAt(place)
-		if p == nil || !p.survived() {
-			return
-		}
-		switch {
+		switch p := r.processAt(place); {
+		case slices.Contains(startKinds, s.kind):
+			r.start(place, s.kind, s.b...)
+		case p == nil || !p.survived():
 		case s.kind == kill || s.kind == vanish || s.kind == unplug:
 			r.crash(p, s.kind)
 		case s.kind == pause:

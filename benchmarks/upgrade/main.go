@@ -142,6 +142,8 @@ func buildAt(commit, dir, out string) error {
 	if err := os.CopyFS(filepath.Join(source, "upgradenode"), os.DirFS("upgrade/node")); err != nil {
 		return err
 	}
-	_, err = harness.Run(source, "go", "build", "-trimpath", "-buildvcs=false", "-o", out, "./upgradenode")
+	// With the flags of tools/release, both commands share the build cache.
+	const unoptimised = "-gcflags=github.com/swim-go/swim/...=-N -l -dwarf=false"
+	_, err = harness.Run(source, "go", "build", "-trimpath", "-buildvcs=false", unoptimised, "-o", out, "./upgradenode")
 	return err
 }

@@ -27,7 +27,7 @@ func compareAPI(root, temp string) error {
 		return errors.New(".ci/baseline is empty; write the commit of each release on a line")
 	}
 	c := comparison{root: root, temp: temp}
-	if c.present, err = c.surfaceOf(root); err != nil {
+	if c.present, err = c.surfaceOf(root, portable); err != nil {
 		return err
 	}
 	failures := []error{checkStored(root)}
@@ -60,7 +60,7 @@ type surface struct {
 	objects  []object
 }
 
-func (c comparison) surfaceOf(tree string) (s surface, err error) {
+func (c comparison) surfaceOf(tree, flags string) (s surface, err error) {
 	dir, err := os.MkdirTemp(c.temp, "surface")
 	if err != nil {
 		return s, err
@@ -71,15 +71,15 @@ func (c comparison) surfaceOf(tree string) (s surface, err error) {
 	}
 	s.modules = make(map[string]*apidiff.Module)
 	for _, m := range modules {
-		if s.modules[m.path], err = exported(shell{filepath.Join(tree, m.dir), []string{portable}}, m.path); err != nil {
+		if s.modules[m.path], err = exported(shell{filepath.Join(tree, m.dir), []string{flags}}, m.path); err != nil {
 			return s, err
 		}
 	}
-	program := filepath.Join(dir, "swim")
-	if s.commands, err = commandLines(tree, program); err != nil {
+	top, program := shell{tree, []string{flags}}, filepath.Join(dir, "swim")
+	if s.commands, err = commandLines(top, program); err != nil {
 		return s, err
 	}
-	if s.objects, err = jsonObjects(shell{tree, []string{portable}}); err != nil {
+	if s.objects, err = jsonObjects(top); err != nil {
 		return s, err
 	}
 	var optional []string
@@ -120,7 +120,7 @@ func (c comparison) breaksSince(release string) (breaks []string, err error) {
 	}); err != nil {
 		return nil, err
 	}
-	old, err := c.surfaceOf(filepath.Join(c.temp, release))
+	old, err := c.surfaceOf(filepath.Join(c.temp, release), unoptimised)
 	if err != nil {
 		return nil, err
 	}
@@ -182,8 +182,8 @@ var (
 
 // commandLines builds cmd/swim of a tree and returns the forms that its help
 // lists, such as "swim keys rotate" and "swim keys -timeout VALUE".
-func commandLines(tree, program string) (lines []string, err error) {
-	if _, err := (shell{tree, []string{portable}}).run("go", "build", "-o", program, "./cmd/swim"); err != nil {
+func commandLines(tree shell, program string) (lines []string, err error) {
+	if _, err := tree.run("go", "build", "-o", program, "./cmd/swim"); err != nil {
 		return nil, err
 	}
 	help, err := shell{}.run(program, "help")

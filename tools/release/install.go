@@ -13,6 +13,11 @@ import (
 // portable lets builds in temporary folders share the build cache.
 var portable = "GOFLAGS=" + os.Getenv("GOFLAGS") + " -trimpath -buildvcs=false -modcacherw"
 
+// unoptimised halves the time to compile another version of swim, which shares
+// no package with the working tree. The command benchmarks/upgrade has the same
+// flags, and so finds the releases in the build cache.
+var unoptimised = portable + " '-gcflags=" + rootModule + "/...=-N -l -dwarf=false'"
+
 const remedy = "if the requirement is at fault, commit the root module and run: go -C tools run ./release require"
 
 // install builds a program with each importable module of the working tree,
@@ -77,7 +82,7 @@ func publish(root, temp string) ([]source, error) {
 	}
 	cache, proxy, _ := strings.Cut(out, "\n")
 	gitCache := filepath.Join(temp, "git")
-	common := []string{portable, "GOSUMDB=off", "GIT_ALLOW_PROTOCOL=file"}
+	common := []string{unoptimised, "GOSUMDB=off", "GIT_ALLOW_PROTOCOL=file"}
 	return []source{
 		{"git", slices.Concat(common, []string{
 			"GOMODCACHE=" + gitCache, "GOPROXY=file://" + cache + "/cache/download," + proxy, "GONOPROXY=" + path.Dir(rootModule),
@@ -102,7 +107,8 @@ func buildAsUser(root string, m moduleFile, user shell) error {
 	}); err != nil {
 		return err
 	}
-	if err := user.script([][]string{{"go", "mod", "tidy"}, {"go", "build", "-mod=mod", ".", imported + "/..."}}); err != nil {
+	compile := []string{"go", "list", "-mod=mod", "-export", imported + "/..."} // go build would link each example
+	if err := user.script([][]string{{"go", "mod", "tidy"}, compile, {"go", "build", "."}}); err != nil {
 		return err
 	}
 	if m.requires == "" {

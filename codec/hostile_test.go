@@ -175,7 +175,7 @@ func TestHostileNesting(t *testing.T) {
 // TestHostileSmallest decodes the claims that take the least in a packet and so
 // the most memory for each byte of it.
 func TestHostileSmallest(t *testing.T) {
-	testenv.Long(t)
+	testenv.Sequential(t)
 	smallest := []byte("\x96\xc0\xc0\xc0\x00\x00\x00")
 	const n = 60000
 	data := append([]byte("\x98\x01\x02\xa1a\x00\x00\xa0\x00\xdc\xea\x60"), bytes.Repeat(smallest, n)...)
@@ -205,7 +205,7 @@ func TestHostileSmallestBroadcasts(t *testing.T) {
 // TestHostileBytes flips every bit of every golden message, and replaces every
 // byte of the short ones by every other.
 func TestHostileBytes(t *testing.T) {
-	testenv.Long(t)
+	testenv.Sequential(t)
 	vs := vectors(t)
 	for _, name := range testenv.Sample(names(vs)) {
 		data := vs[name]

@@ -117,7 +117,7 @@ func TestBroadcastsSizeOnTheirOwn(t *testing.T) {
 // TestSizePlansPackets fills a packet by Size and UpdateSize, as a node does.
 // It must not exceed its budget.
 func TestSizePlansPackets(t *testing.T) {
-	testenv.Long(t)
+	testenv.Sequential(t)
 	var c codec.Msgpack
 	m := wire.Message{Kind: protocol.Ping, Seq: 1, Sender: alice, Target: "bob"}
 	for budget := 100; budget < 3000; budget++ {
@@ -136,7 +136,7 @@ func TestSizePlansPackets(t *testing.T) {
 }
 
 func TestAppendTooMany(t *testing.T) {
-	testenv.Long(t)
+	testenv.Sequential(t)
 	var c codec.Msgpack
 	m := wire.Message{Updates: make([]wire.Update, wire.MaxUpdates)}
 	if got := decode(t, encode(t, &m)); len(got.Updates) != wire.MaxUpdates {

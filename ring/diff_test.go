@@ -90,7 +90,7 @@ func TestDiff(t *testing.T) {
 // There is a move for each owner that lacks a key, from a member that has it,
 // and no other.
 func TestDiffHasAllMoves(t *testing.T) {
-	testenv.Long(t)
+	testenv.Sequential(t)
 	for seed := range uint64(10) {
 		rng := seeded(seed)
 		r := newFake(Options{Weight: func(m swim.Member) int { return len(m.Meta) }})

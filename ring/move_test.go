@@ -30,7 +30,7 @@ func named(seed, n int) []swim.Member {
 
 // The bounds are a little above the worst of ten rings in BenchmarkChoice.
 func TestBalance(t *testing.T) {
-	testenv.Long(t)
+	testenv.Sequential(t)
 	for n, bound := range map[int]float64{3: 1.12, 10: 1.2, 100: 1.26, 1000: 1.3} {
 		for seed := range 3 {
 			r := newFake(Options{}, named(seed, n)...)

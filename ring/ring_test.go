@@ -119,7 +119,7 @@ func TestNoChangeNoSnapshot(t *testing.T) {
 // Nodes with the same members agree on all keys, whatever happened before and
 // in which order.
 func TestHistoryDoesNotMatter(t *testing.T) {
-	testenv.Long(t)
+	testenv.Sequential(t)
 	options := Options{Weight: func(m swim.Member) int { return len(m.Meta) }}
 	for seed := range uint64(10) {
 		rng := seeded(seed)

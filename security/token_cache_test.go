@@ -11,7 +11,7 @@ import (
 )
 
 func TestTokenCacheIsBounded(t *testing.T) {
-	testenv.Long(t)
+	testenv.Sequential(t)
 	var c tokenCache
 	c.add("token", "asked for", terms{notAfter: 7})
 	c.add("token", "not asked for", terms{})

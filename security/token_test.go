@@ -242,7 +242,7 @@ func TestRequireTokenChecksTheKeys(t *testing.T) {
 
 // No token passes that differs from a good one in anything.
 func TestEveryFlippedBitOfATokenIsRefused(t *testing.T) {
-	testenv.Long(t)
+	testenv.Sequential(t)
 	v := verifierOf(t, "prod", 1)
 	for addr, g := range map[string]Grant{
 		"":            {Name: "a", Cluster: "prod"},

@@ -91,7 +91,7 @@ func domain() []Member {
 }
 
 func TestSupersedesIsAStrictTotalOrder(t *testing.T) {
-	testenv.Long(t)
+	testenv.Sequential(t)
 	all := domain()
 	for i := range all {
 		for j := range all {

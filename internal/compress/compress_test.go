@@ -90,7 +90,7 @@ func checkSent(t *testing.T, plain, sent []byte) (form byte) {
 }
 
 func TestCompress(t *testing.T) {
-	testenv.Long(t)
+	testenv.Sequential(t)
 	var forms [3]int // the number of messages in each, 0 being plain
 	for s := *seed; s < *seed+1500; s++ {
 		plain := random(rand.New(rand.NewPCG(s, 3)))
@@ -171,7 +171,7 @@ func TestFallsBackToS2(t *testing.T) {
 // TestRealTables checks that MaxRatio does not affect real tables: the names,
 // addresses and epochs of their rows differ, and everything else may be equal.
 func TestRealTables(t *testing.T) {
-	testenv.Long(t)
+	testenv.Sequential(t)
 	for _, meta := range []string{"", "rack=12", strings.Repeat("role=web,zone=eu-1,", 27)[:512]} {
 		rng := rand.New(rand.NewPCG(*seed, 5))
 		m := wire.Message{Kind: protocol.Sync, Sender: alice, Updates: claims(10_000)}

@@ -102,7 +102,7 @@ func TestBombsWithoutDecoder(t *testing.T) {
 // TestShortestUpdates decodes, almost at MaxRatio, the updates that take the
 // most memory for their length.
 func TestShortestUpdates(t *testing.T) {
-	testenv.Long(t)
+	testenv.Sequential(t)
 	m := wire.Message{Kind: protocol.Sync, Sender: alice, Updates: make([]wire.Update, 110_000)}
 	noise := make([]byte, len(encode(&m))/(compress.MaxRatio-8)) // most of the compressed message
 	for i, x := 0, uint32(1); i < len(noise); i++ {
@@ -151,7 +151,7 @@ func TestTruncated(t *testing.T) {
 // TestFlippedBits damages each bit. Messages that are still accepted observe
 // the limits.
 func TestFlippedBits(t *testing.T) {
-	testenv.Long(t)
+	testenv.Sequential(t)
 	for name, message := range valid(t) {
 		accepted := 0
 		n := allocated(func() {
@@ -178,7 +178,7 @@ func TestFlippedBits(t *testing.T) {
 
 // TestSuffixes appends all values of one and of two bytes.
 func TestSuffixes(t *testing.T) {
-	testenv.Long(t)
+	testenv.Sequential(t)
 	for name, message := range valid(t) {
 		var buf []byte
 		for suffix := range 1 << 16 {

@@ -54,7 +54,7 @@ func sourceNames(n int) []string {
 
 // With room for all, a Limiter decides as the model does, each time.
 func TestLimiterIsTheModel(t *testing.T) {
-	testenv.Long(t)
+	testenv.Sequential(t)
 	names := sourceNames(50)
 	for seed := range uint64(100) {
 		rng := rand.New(rand.NewPCG(seed, 0))
@@ -98,7 +98,7 @@ func TestLimiterWithoutRoomIsStricter(t *testing.T) {
 // One source that floods gets its rate and its burst exactly, and none of a
 // thousand others feels it.
 func TestFlood(t *testing.T) {
-	testenv.Long(t)
+	testenv.Sequential(t)
 	const perSecond, burst, seconds = 1000, 500, 10
 	names := sourceNames(1000)
 	rng := rand.New(rand.NewPCG(1, 1))
@@ -156,7 +156,7 @@ func covered(cells, k int) float64 {
 
 // The probability in the comment of Limiter is correct.
 func TestFloodersRarelyCoverAnother(t *testing.T) {
-	testenv.Long(t)
+	testenv.Sequential(t)
 	for _, test := range []struct{ cells, flooders int }{{16, 8}, {16, 16}, {32, 20}, {64, 64}} {
 		const tables, others = 50, 4000
 		hit := 0

@@ -17,6 +17,16 @@ func Long(t testing.TB) {
 	}
 }
 
+// Sequential is Long for a test with one goroutine. It also skips t with the
+// race detector, which would slow it tenfold and find nothing.
+func Sequential(t testing.TB) {
+	t.Helper()
+	Long(t)
+	if DetectsRaces {
+		t.Skip("has no goroutines for the race detector")
+	}
+}
+
 // Slow skips the rest of t below SWIM_TESTS=ci. It is for a test that takes more
 // than 0.2 s, and has no smaller sample.
 func Slow(t testing.TB) {

@@ -32,9 +32,10 @@ func VirtualWith(t *testing.T, seed string, f func(*testing.T)) {
 	t.Setenv(variable, os.Getenv(variable)) // panics in a parallel test
 	defer func(system io.Reader) { cryptorand.Reader = system }(cryptorand.Reader)
 	cryptorand.Reader = &source{stream: rand.NewChaCha8(sha256.Sum256([]byte(seed)))}
-	// On one processor goroutines take turns. The race detector is there to
-	// try other orders, and shuffles them in any case.
-	if !DetectsRaces {
+	// On one processor goroutines take turns, which also costs less. The race
+	// detector shuffles them in any case; beyond the samples it gets all
+	// processors, to try more orders.
+	if !DetectsRaces || sampled() {
 		defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
 	}
 	synctest.Test(t, f)

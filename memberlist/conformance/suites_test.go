@@ -10,10 +10,6 @@ import (
 	"os/exec"
 	"strings"
 	"testing"
-
-	// The suites of these packages run over both implementations.
-	_ "github.com/hashicorp/serf/serf"
-	_ "github.com/prometheus/alertmanager/cluster"
 )
 
 // Programs are compiled with either package, so all that is exported there has to

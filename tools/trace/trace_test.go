@@ -133,8 +133,8 @@ func TestComparesVersions(t *testing.T) {
 
 // TestFindsChangeOfTheCore uses the real trace, in a copy of the working tree.
 func TestFindsChangeOfTheCore(t *testing.T) {
-	if testing.Short() {
-		t.Skip("left out by -short")
+	if os.Getenv("SWIM_TESTS") != "all" {
+		t.Skip("compiles the simulator twice; runs with SWIM_TESTS=all")
 	}
 	r := newRepository(t)
 	for _, path := range []string{"go.mod", "go.sum"} {

@@ -89,11 +89,19 @@ func (r *run) judge(s *step, base map[string]int, final bool) string {
 				base[key] = value
 			}
 			if value -= base[key]; (final || !c.growth) && (value < c.least || value > c.most) {
-				return fmt.Sprintf("%v has %d for %s and lists %.200s", last, value, c.text, fmt.Sprint(r.all[last.id].node.Members()))
+				return fmt.Sprintf("%v has %d for %s; it lists%s", last, value, c.text, listed(r.all[last.id].node))
 			}
 		}
 	}
 	return ""
+}
+
+// listed describes the other members of a node, in any state.
+func listed(n *swim.Node) (text string) {
+	for _, p := range n.Peers() {
+		text += fmt.Sprintf(" %s as %v (%s)", p.Name, p.State, p.Reason)
+	}
+	return text
 }
 
 // measure returns the value of a quantity at a process.

@@ -1,63 +1,3 @@
-// Package scenario tests whole nodes against docs/guarantees.md, through the
-// public API and in virtual time.
-//
-//	seed ─generate─▶ plan ─execute─▶ history ─check─▶ broken promises
-//	                  ▲                                   │
-//	                  └────────────── shrink ─────────────┘
-//
-// A plan is data: faults and calls, each at a time. A history has the true
-// state of the network and the processes, and all that the nodes told their
-// users. The checkers read nothing else.
-//
-// Two processes are in contact if each can answer the other, by packets or over
-// streams. A one-way cut ends that, and so does a pause, unless a request waits
-// up to 5 s for its end. The bounds after healing assume that the processes
-// find each other soon. Without seeds, a node pings one failed member in 10 s,
-// and the bounds are for up to four. Four members look at their seeds in each
-// SeedInterval, so a seed that few of them have takes longer.
-//
-// Random plans have 2 to 40 nodes and faults of up to 2 minutes, 10 with WAN.
-// Streams stall but lose no data, clocks agree, and no two processes share a
-// name or an address at the same time. All nodes have the default layers and
-// preset, or those that the header names, such as transport=tls timing=wan.
-// layers.go has the choices, and bounds.go what they change in the promises.
-//
-// SWIM_TESTS=ci runs 40 seeds, and SWIM_TESTS=all 300. Seeds from 1,000,000 on
-// also have dismissals, and those from 2,000,000 on draw their layers. These
-// flags list the seeds that break each promise, shrink the plan of one, and
-// print all that happens in a plan:
-//
-//	-run TestHunt -seed 1 -seeds 20000 -timeout 0
-//	-run TestRandom -seed 17 -promise majority-ends
-//	-run TestRandom -v -plan 'nodes=3; 1s one-way a=0 b=1-2 for=20s'
-//
-// # Stored plans
-//
-// TestPlans runs the files in testdata, and TestMatrix the plans of [Case]. Two
-// steps state what a plan expects of the last process of each place at a:
-//
-//	9s expect a=0 for=1m majority=0       now, and throughout a minute
-//	9s await a=0 b=1-2 for=30s failed=2   within 30 s
-//
-// The clock of the plan stands still during await, so later steps and the ends
-// of faults wait too. A condition is x=n, x<=n, x>=n, or x for x>=1. x is a
-// quantity or a sum, such as heard+missed. +x is its growth during the step.
-// With b, only the processes of those places are counted. x/text only counts
-// members and events whose reason contains text, with _ for a space.
-//
-//	alive, suspect, failed, left  other members in that state; known: in any
-//	on-joined, on-isolated, ...   events of that kind; events: of any
-//	false-failures                reports of running processes as failed
-//	missed-leaves                 members not listed as left, whose Leave succeeded
-//	heard, missed                 broadcasts
-//	open, unconfirmed, errors     calls: pending, with ErrUnconfirmed, with another
-//	agreed                        1 if it lists exactly those that run at a
-//	majority, ready               1 if Majority is true; if Ready succeeds at once
-//	sent                          packets, dials and writes of the average process
-//	Stats.Drops.Forged, ...       a field of Node.Stats
-//
-// The runtime orders timers that are due together, so a replay can differ: add
-// -count 10.
 package scenario
 
 import (
@@ -232,7 +172,7 @@ func parse(text string) (p plan, err error) {
 			p.sealed = true
 		default:
 			if p.layers = p.layers.with(key, value); !slices.Contains(choices[key], value) {
-				err = fmt.Errorf("unknown field %q; use seed, nodes, places, discover, sealed or a layer: %v", field, choices)
+				err = fmt.Errorf("unknown field %q; use seed, nodes, places, discover, sealed, a setting such as Limits.Streams=4, or a layer such as transport=tls", field)
 			}
 		}
 		if err != nil {

@@ -4,6 +4,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -48,9 +49,37 @@ func runStored(t *testing.T, tier, lines string) {
 		if err != nil {
 			t.Fatal(err)
 		}
+		for _, s := range p.steps {
+			if lacks := s.lacks(); lacks != "" {
+				t.Fatalf("the step %q does nothing; add %s", s, lacks)
+			}
+		}
 		p.seed += testenv.Seed(t)
 		for _, b := range broken(t, p, options{}) {
 			t.Errorf("%v\nreplay: go test ./internal/test/scenario -run TestRandom -v -plan '%v'", b, p)
+		}
+	}
+}
+
+// lacks returns a field without which a step has no effect, or "". parse accepts
+// such a step, since shrinking makes them.
+func (s step) lacks() string {
+	ofLinks := slices.Contains(linkKinds, s.kind)
+	switch {
+	case len(s.a) == 0 && s.kind != rotate:
+		return "a"
+	case len(s.b) == 0 && (ofLinks || s.kind == send || s.kind == join):
+		return "b"
+	case s.lasts == 0 && (ofLinks || s.kind == pause || s.kind == slow):
+		return "for"
+	}
+	return ""
+}
+
+func TestStepsWithoutEffectAreFound(t *testing.T) {
+	for text, want := range map[string]string{"kill": "a", "pause a=1": "for", "cut a=0 for=1s": "b", "rotate": "", "kill a=0": ""} {
+		if s, err := parseStep(strings.Fields("1s "+text), 2); err != nil || s.lacks() != want {
+			t.Errorf("%s lacks %q, want %q; %v", text, s.lacks(), want, err)
 		}
 	}
 }

@@ -69,11 +69,11 @@ func Seed(t *testing.T) uint64 {
 	return binary.LittleEndian.Uint64(sum[:])
 }
 
-// replay returns the shell command that runs one test again, in the directory
-// of its package.
+// replay returns the shell command that runs one test again.
 func replay(salt, test string) string {
+	dir, _ := os.Getwd() // that of the package
 	pattern := "^" + strings.ReplaceAll(regexp.QuoteMeta(test), "/", "$/^") + "$"
-	return fmt.Sprintf("%s=%s SWIM_TESTS=all go test -count 10 -run %s", variable, quote(salt), quote(pattern))
+	return fmt.Sprintf("%s=%s SWIM_TESTS=all go test -C %s -count 10 -run %s", variable, quote(salt), quote(dir), quote(pattern))
 }
 
 func quote(text string) string { return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'" }

@@ -107,8 +107,9 @@ func TestReplay(t *testing.T) {
 	if runtime.GOOS == "windows" {
 		t.Skip("the command is for a POSIX shell")
 	}
+	dir, _ := os.Getwd()
 	run := func(command string) (output string, drawn []string) {
-		command = strings.NewReplacer("go test", quote(os.Args[0]), "-count 10", "-test.count 1", "-run", "-test.run").Replace(command)
+		command = strings.NewReplacer("go test -C "+quote(dir), quote(os.Args[0]), "go test", quote(os.Args[0]), "-count 10", "-test.count 1", "-run", "-test.run").Replace(command)
 		out, _ := exec.Command("sh", "-c", failing+"=1 "+command).CombinedOutput()
 		return string(out), regexp.MustCompile(`drew \w+`).FindAllString(string(out), -1)
 	}

@@ -1,4 +1,6 @@
-package repo_test
+// Package docs_test checks the formats in these pages against the code. The other
+// checks of documents are in internal/test/repo.
+package docs_test
 
 import (
 	"bytes"
@@ -27,7 +29,7 @@ import (
 )
 
 const (
-	wirePage = "docs/protocol.md"
+	wirePage = "protocol.md"
 	// goldenCluster is the cluster of the golden packets.
 	goldenCluster = "demo"
 )
@@ -41,7 +43,7 @@ var (
 // Each golden packet decodes to the message above it, and encodes to the same
 // bytes. The sealed one is from the time at which a bubble's clock starts.
 func TestGoldenPackets(t *testing.T) {
-	goldens := goldenPacket.FindAllStringSubmatch(contents(t, os.DirFS("."), wirePage), -1)
+	goldens := goldenPacket.FindAllStringSubmatch(page(t, wirePage), -1)
 	if len(goldens) < 4 {
 		t.Fatalf("%d golden packets found", len(goldens))
 	}
@@ -127,12 +129,12 @@ func TestWirePageHasKindsAndLimits(t *testing.T) {
 		"Updates": wire.MaxUpdates, "Broadcasts": wire.MaxBroadcasts,
 	} {
 		row := regexp.MustCompile(fmt.Sprintf(`\n\| (\w+, )*%s(, \w+)* \| %d \|\n`, field, limit))
-		if !row.MatchString(contents(t, os.DirFS("."), wirePage)) {
+		if !row.MatchString(page(t, wirePage)) {
 			t.Errorf("%s does not limit %s to %d", wirePage, field, limit)
 		}
 	}
 	for _, text := range want {
-		if !strings.Contains(contents(t, os.DirFS("."), wirePage), text) {
+		if !strings.Contains(page(t, wirePage), text) {
 			t.Errorf("%s lacks %q", wirePage, text)
 		}
 	}
@@ -140,11 +142,20 @@ func TestWirePageHasKindsAndLimits(t *testing.T) {
 
 // The snapshot in files.md has the checksum and the length of its body.
 func TestExampleSnapshotIsIntact(t *testing.T) {
-	m := regexp.MustCompile(`\nswim-snapshot 1 (.*)\n(.*\n)`).FindStringSubmatch(contents(t, os.DirFS("."), "docs/files.md"))
+	m := regexp.MustCompile(`\nswim-snapshot 1 (.*)\n(.*\n)`).FindStringSubmatch(page(t, "files.md"))
 	if m == nil {
 		t.Fatal("docs/files.md shows no snapshot")
 	}
 	if want := fmt.Sprintf("%08x %d", crc32.Checksum([]byte(m[2]), crc32.MakeTable(crc32.Castagnoli)), len(m[2])); m[1] != want {
 		t.Errorf("the first line has %s, want %s", m[1], want)
 	}
+}
+
+func page(t *testing.T, name string) string {
+	t.Helper()
+	text, err := os.ReadFile(name)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return strings.ReplaceAll(string(text), "\r", "")
 }

@@ -178,6 +178,7 @@ var traceCommands = []traceAction{
 	func(t *tracer, n *Node) { t.request(n, protocol.Visit, t.anyName()) },
 	func(t *tracer, n *Node) { doWith(t, n, (*core.Machine).SetAckPayload, "SetAckPayload", t.payload()) },
 	func(t *tracer, n *Node) { doWith(t, n, (*core.Machine).Resumed, "Resumed", t.upTo(time.Second)) },
+	func(t *tracer, n *Node) { doWith(t, n, (*core.Machine).NamesakeChecked, "NamesakeChecked", t.oneIn(2)) },
 }
 
 func (t *tracer) anyName() string { return oneOf(t, t.s.nodes...).Name }

@@ -32,7 +32,7 @@ func (m *Machine) admits(u *wire.Update) bool {
 // member before Config.Admit has accepted it. It returns false if the message has
 // to be dropped.
 func (m *Machine) vetRestart(msg *wire.Message) bool {
-	if m.cfg.Admit == nil || msg.Kind != protocol.Ack && msg.Kind != protocol.User {
+	if msg.Kind != protocol.Ack && msg.Kind != protocol.User {
 		return true
 	}
 	known, ok := m.Member(msg.Sender.Name)
@@ -55,7 +55,7 @@ func (m *Machine) vetRestart(msg *wire.Message) bool {
 // that update, so that its sender is told the reason. Other messages are
 // dropped.
 func (m *Machine) vetSender(from Path, msg *wire.Message) *wire.Message {
-	if m.cfg.Admit == nil || len(msg.Updates) == 0 {
+	if len(msg.Updates) == 0 {
 		return msg
 	}
 	known, _ := m.Member(msg.Sender.Name)

@@ -81,8 +81,10 @@ func New(cfg Config, now time.Duration) *Machine {
 func (m *Machine) Receive(now time.Duration, from Path, msg *wire.Message) {
 	m.begin(now)
 	if m.accept(from, msg) {
-		if msg = m.vetSender(from, msg); msg == nil || !m.vetRestart(msg) {
-			return
+		if m.cfg.Admit != nil {
+			if msg = m.vetSender(from, msg); msg == nil || !m.vetRestart(msg) {
+				return
+			}
 		}
 		m.process(from, msg)
 	}

@@ -109,6 +109,8 @@ func (p *Port) accept(in *Inbound, packet []byte) bool {
 	if !p.handler.AdmitPacket(in, now) {
 		return false
 	}
-	p.logMisnamed(in)
+	if in.From.Identity != "" {
+		p.logMisnamed(in)
+	}
 	return true
 }

@@ -7,7 +7,7 @@ require (
 	// collide with its replacement of armon/go-metrics.
 	github.com/hashicorp/go-metrics v0.5.0
 	github.com/hashicorp/go-sockaddr v1.0.7
-	github.com/swim-go/swim v0.0.0-20261227205348-3bd674d5d4ea
+	github.com/swim-go/swim v0.0.0-20261228050744-1d7ea8c7b793
 	golang.org/x/sys v0.49.0
 )
 

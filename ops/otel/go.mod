@@ -2,7 +2,7 @@ module github.com/swim-go/swim/ops/otel
 
 go 1.26.0
 
-require github.com/swim-go/swim v0.0.0-20261227205348-3bd674d5d4ea
+require github.com/swim-go/swim v0.0.0-20261228050744-1d7ea8c7b793
 
 require (
 	go.opentelemetry.io/otel v1.48.0

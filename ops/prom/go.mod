@@ -4,7 +4,7 @@ go 1.26.0
 
 require (
 	github.com/prometheus/client_golang v1.25.0
-	github.com/swim-go/swim v0.0.0-20261227205348-3bd674d5d4ea
+	github.com/swim-go/swim v0.0.0-20261228050744-1d7ea8c7b793
 )
 
 require (

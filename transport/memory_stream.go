@@ -75,8 +75,10 @@ func (m *Memory) AcceptStream() (net.Conn, error) {
 	if m.closed {
 		return nil, errClosed
 	}
+	if len(m.backlog) == memoryBacklog { // DialStream may wait for room
+		m.net.changed.Broadcast()
+	}
 	c := m.backlog[0]
 	m.backlog = append(m.backlog[:0], m.backlog[1:]...)
-	m.net.changed.Broadcast() // DialStream may wait for room
 	return c, nil
 }

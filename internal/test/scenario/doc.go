@@ -31,6 +31,9 @@
 //	-run TestRandom -seed 17 -promise majority-ends
 //	-run TestRandom -v -plan 'nodes=3; 1s one-way a=0 b=1-2 for=20s'
 //
+// A plan of more than 10 nodes costs about 40 times as much as one of up to 6.
+// So TestHunt can select sizes, as in -least 2 -most 6.
+//
 // # Stored plans
 //
 // TestPlans runs the files in testdata, and TestMatrix the plans of [Case]. A

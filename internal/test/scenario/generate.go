@@ -14,6 +14,8 @@ const (
 	faultSpan = 40 * time.Second
 	// longestFault is the maximum duration of a fault.
 	longestFault = 120 * time.Second
+	// maxNodes is the maximum number of places.
+	maxNodes = 40
 	// firstLayeredSeed is the first seed whose plan draws its layers. The seeds
 	// below it keep their plans, which are on record.
 	firstLayeredSeed = 2_000_000
@@ -29,7 +31,7 @@ type generator struct {
 func generate(seed uint64) plan {
 	g := generator{Rand: rand.New(rand.NewPCG(seed, 22)), plan: plan{seed: seed}}
 	if g.nodes = 2 + g.IntN(9); g.IntN(10) == 0 {
-		g.nodes = 11 + g.IntN(30)
+		g.nodes = 11 + g.IntN(maxNodes-10)
 	}
 	layered := seed >= firstLayeredSeed
 	if layered && g.IntN(5) == 0 { // a pair has no third member to ask
@@ -37,7 +39,7 @@ func generate(seed uint64) plan {
 	}
 	g.places, g.discover, g.sealed = g.nodes, g.IntN(2) == 0, g.IntN(3) == 0
 	if g.IntN(3) == 0 {
-		g.places = min(g.nodes+1+g.IntN(2), 40)
+		g.places = min(g.nodes+1+g.IntN(2), maxNodes)
 	}
 	faults := 3 + g.IntN(8)
 	if layered && g.IntN(3) == 0 { // so that the promises of a calm cluster apply

@@ -5,6 +5,7 @@ import (
 	"flag"
 	"fmt"
 	"maps"
+	"math"
 	"os"
 	"os/exec"
 	"runtime"
@@ -23,7 +24,9 @@ var (
 	planFlag    = flag.String("plan", "", "run only this plan; with -v it prints all steps, events and warnings")
 	promiseFlag = flag.String("promise", "", "report only this promise")
 	shrinkFlag  = flag.Int("shrink", 300, "the maximum number of runs for shrinking a plan")
-	seedsFlag   = flag.Uint64("seeds", 0, "the number of seeds of TestHunt")
+	seedsFlag   = flag.Uint64("seeds", 0, "the number of plans of TestHunt")
+	leastFlag   = flag.Int("least", 0, "TestHunt skips the seeds of plans with fewer nodes")
+	mostFlag    = flag.Int("most", math.MaxInt, "TestHunt skips the seeds of plans with more nodes")
 	workersFlag = flag.Int("workers", runtime.NumCPU(), "the number of processes of TestHunt")
 	strideFlag  = flag.Uint64("stride", 0, "set by TestHunt for its workers")
 )
@@ -110,12 +113,23 @@ func TestHunt(t *testing.T) {
 	end := first + *seedsFlag
 	if *strideFlag > 0 {
 		for seed := first; seed < end; seed += *strideFlag {
+			if !isHunted(seed) {
+				continue
+			}
 			fmt.Printf("hunt %d\n", seed)
 			for _, b := range broken(t, generate(seed), options{}) {
 				fmt.Printf("hunt %d %s %q\n", seed, b.promise, b.how)
 			}
 		}
 		return
+	}
+	if *leastFlag > min(*mostFlag, maxNodes) || *mostFlag < 2 {
+		t.Fatalf("-least %d -most %d: plans have 2 to %d nodes", *leastFlag, *mostFlag, maxNodes)
+	}
+	for seed := first; seed < end; seed++ {
+		if !isHunted(seed) {
+			end++
+		}
 	}
 	h := hunt{seeds: make(map[string][]uint64)}
 	began := time.Now()
@@ -132,7 +146,13 @@ func TestHunt(t *testing.T) {
 		}
 		t.Errorf("%-24s %5d %v", name, len(seeds), seeds[:min(len(seeds), shownSeeds)])
 	}
-	fmt.Printf("%d of %d runs broke a promise, in %v\n", len(failed), *seedsFlag, time.Since(began).Round(time.Second))
+	fmt.Printf("%d of %d runs broke a promise, in %v; the last seed is %d\n", len(failed), *seedsFlag, time.Since(began).Round(time.Second), end-1)
+}
+
+// isHunted reports whether -least and -most select the plan of a seed.
+func isHunted(seed uint64) bool {
+	nodes := generate(seed).nodes
+	return *leastFlag <= nodes && nodes <= *mostFlag
 }
 
 // shownSeeds is the maximum number of seeds in the summary of a promise. -v
@@ -159,7 +179,8 @@ func (h *hunt) note(seed uint64, promise, how string) {
 func (h *hunt) work(t *testing.T, seed, end uint64) {
 	for stride := uint64(*workersFlag); seed < end; seed += stride {
 		cmd := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^TestHunt$", "-promise="+*promiseFlag,
-			fmt.Sprint("-seed=", seed), fmt.Sprint("-seeds=", end-seed), fmt.Sprint("-stride=", stride))
+			fmt.Sprint("-seed=", seed), fmt.Sprint("-seeds=", end-seed), fmt.Sprint("-stride=", stride),
+			fmt.Sprint("-least=", *leastFlag), fmt.Sprint("-most=", *mostFlag))
 		cmd.Stderr, cmd.Env = os.Stderr, append(os.Environ(), "GOMAXPROCS=1")
 		out, err := cmd.StdoutPipe()
 		if err == nil {

@@ -48,8 +48,9 @@
 //     the broadcasts that they know, and send each other the missing ones
 //     (compare.go): in each interval while there are new ones, and whenever the
 //     marks in pings and acks differ (members.go).
-//  5. A missing broadcast delays the later ones for 25 intervals, or for 5 if
-//     another member says that it is gone. Then the gap is delivered.
+//  5. A missing broadcast delays the later ones for 25 intervals, for 5 if
+//     another member says that it is gone, and for 40 if it is being fetched.
+//     Then the gap is delivered.
 //
 // A node that takes a new epoch begins another origin. The broadcasts of the last
 // one are still sent and kept, as those of a process that was restarted.

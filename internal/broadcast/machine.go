@@ -181,6 +181,7 @@ func (m *Machine) sweep() {
 	m.retryFetches()
 	waiting := false
 	for _, o := range m.origins {
+		m.overtake(o)
 		if o.waits() {
 			if o.next == 0 {
 				m.startLate(o)

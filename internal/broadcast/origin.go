@@ -60,6 +60,9 @@ const (
 	// gone.
 	patience      = 25
 	shortPatience = 5
+	// maxHold is the maximum number of intervals for which a broadcast that is
+	// here waits for earlier ones, also if they are being fetched.
+	maxHold = 40
 )
 
 // find returns the index of the first broadcast that has that number or a higher
@@ -297,6 +300,19 @@ func (m *Machine) expire(o *origin) {
 			return
 		}
 		m.skip(o, to)
+	}
+}
+
+// overtake gives up the broadcasts that have delayed a complete one for maxHold.
+// Otherwise a payload that no stream brings would make a small one late.
+func (m *Machine) overtake(o *origin) {
+	for o.next > 0 && o.held > 0 {
+		held := o.items[o.find(o.next):]
+		i := slices.IndexFunc(held, func(it *item) bool { return !it.missing })
+		if i < 0 || m.now-held[i].came < m.intervals(maxHold) {
+			return
+		}
+		m.skip(o, held[i].b.Seq+1)
 	}
 }
 

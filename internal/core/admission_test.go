@@ -262,6 +262,7 @@ func TestJoinAsksWithEnough(t *testing.T) {
 	b := newBench(t, packetsOnly)
 	b.m.Join(0, addr("seed"))
 	b.collect()
+	b.answerFirstKnock()
 	if size := b.codec.Size(b.only(protocol.Sync).Msg); 3*size < budget || size > budget/2 {
 		t.Errorf("it asks with %d bytes, and a packet has %d", size, budget)
 	}

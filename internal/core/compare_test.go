@@ -168,6 +168,9 @@ func TestAskedToComeLater(t *testing.T) {
 		path := core.Path{Addr: addr("seed"), Stream: streams}
 		id := b.m.Join(b.now, addr("seed"))
 		b.collect()
+		if !streams {
+			b.answerFirstKnock()
+		}
 		for range 3 {
 			b.receiveFrom(path, "seed", wire.Message{Kind: protocol.SyncReply, Seq: id, Cursor: laterCursor})
 			if len(b.ended()) > 0 || len(b.packets) > 0 {

@@ -136,7 +136,7 @@ func (a *antiEntropy) sendSync(j *join) {
 	}
 	// Across a cut in one direction, the other node would list members that it
 	// does not reach, and count them for its majority.
-	if a.cfg.Streams && !j.heard && !j.periodic && !a.FewStreams {
+	if !j.heard && !j.periodic && !a.FewStreams {
 		a.knock(j.addr, j.seq)
 		return
 	}

@@ -79,12 +79,19 @@ func TestSyncIsAnswered(t *testing.T) {
 	}
 }
 
+// answerFirstKnock responds to the knock with which a join in packets has begun.
+func (b *bench) answerFirstKnock() {
+	b.t.Helper()
+	b.receive("seed", wire.Message{Kind: protocol.Comparison, Seq: b.only(protocol.Compare).Msg.Seq})
+}
+
 // Without streams each page has its own request, and each response is one
 // packet.
 func TestPagesAreAskedFor(t *testing.T) {
 	b := newBench(t, packetsOnly)
 	id := b.m.Join(b.now, addr("seed"))
 	b.collect()
+	b.answerFirstKnock()
 	first := b.question()
 	if first.Seq != id || first.Cursor != 0 || len(first.Updates) != 1 {
 		t.Fatalf("%+v", first)
@@ -119,6 +126,7 @@ func TestPagesEnd(t *testing.T) {
 	b := newBench(t, packetsOnly)
 	b.m.Join(b.now, addr("seed"))
 	b.collect()
+	b.answerFirstKnock()
 	b.reply(b.question().Seq, 30)
 	b.reply(b.question().Seq, 30)
 	if e := b.ended(); len(e) != 1 || e[0].Kind != core.Synced {
@@ -175,6 +183,7 @@ func TestPagesGiveOurWholeTable(t *testing.T) {
 	}
 	b.m.Join(b.now, addr("seed"))
 	b.collect()
+	b.answerFirstKnock()
 	given := map[string]int{}
 	questions := 0
 	for ; len(b.ended()) == 0 && questions < 100; questions++ {
@@ -284,6 +293,7 @@ func TestAbandon(t *testing.T) {
 	b := newBench(t, packetsOnly)
 	id := b.m.Join(b.now, addr("seed"))
 	b.collect()
+	b.answerFirstKnock()
 	b.reply(b.question().Seq, 30) // another request of the same join
 	b.m.Abandon(b.now, id)
 	b.collect()

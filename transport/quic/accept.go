@@ -55,7 +55,7 @@ func (t *Transport) endHandshake(addr netip.AddrPort, err error) {
 		delete(t.handshakes, host)
 	}
 	t.mu.Unlock()
-	t.report(addr, asRejection(err))
+	t.report(addr.String(), asRejection(err))
 }
 
 func (t *Transport) accept(listener *quicgo.Listener) {

@@ -11,14 +11,36 @@ import (
 	"github.com/swim-go/swim/transport"
 )
 
-// bind opens the socket, and returns the address at which peers reach it.
-func bind(address string) (socket *net.UDPConn, reachable string, err error) {
+// bindTries is the maximum number of free UDP ports that are tried, to find a
+// number that is free for TCP too.
+const bindTries = 32
+
+// bind opens the sockets, and returns the address at which peers reach them. tcp is
+// nil without TCPStreams.
+func (c Config) bind(address string) (socket *net.UDPConn, tcp *tcpPort, reachable string, err error) {
 	if address == "" {
-		if socket, reachable, err = bind("127.0.0.1:7946"); errors.Is(err, transport.ErrInUse) {
-			return bind("127.0.0.1:0")
+		if socket, tcp, reachable, err = c.bind("127.0.0.1:7946"); errors.Is(err, transport.ErrInUse) {
+			return c.bind("127.0.0.1:0")
 		}
-		return socket, reachable, err
+		return socket, tcp, reachable, err
 	}
+	_, port, _ := net.SplitHostPort(address)
+	for try := 1; ; try++ {
+		if socket, reachable, err = bindUDP(address); err != nil || !c.TCPStreams {
+			return socket, nil, reachable, err
+		}
+		if tcp, err = listenTCP(c, socket.LocalAddr()); err == nil {
+			return socket, tcp, reachable, nil
+		}
+		_ = socket.Close()
+		if strings.Trim(port, "0") != "" || !errors.Is(err, transport.ErrInUse) || try == bindTries {
+			return nil, nil, "", err
+		}
+	}
+}
+
+// bindUDP opens the socket, and returns the address at which peers reach it.
+func bindUDP(address string) (socket *net.UDPConn, reachable string, err error) {
 	const want = "want host:port, such as 127.0.0.1:7946, [::1]:7946 or :0"
 	if _, port, _ := net.SplitHostPort(address); port == "" || strings.Contains(address, "{{") {
 		return nil, "", fmt.Errorf("%w: Bind is %q: %s", errConfig, address, want)

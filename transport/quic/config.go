@@ -53,6 +53,16 @@ type Config struct {
 	// round trips, the next packet or stream replaces a dial that has got no
 	// response. Default 5s.
 	Timeout time.Duration
+	// TCPStreams also listens on the TCP port with the same number, and
+	// carries streams there, over TLS with the same certificates and checks.
+	// Then a node finds a kill within milliseconds, and tells a vanished host
+	// from a paused process. Packets stay on QUIC.
+	//
+	// Streams use QUIC to a peer that lacks the option, or whose TCP port
+	// cannot be reached, so members can differ. MaxConnections does not count
+	// TCP streams: the Limits of the node apply to them, and the defaults of
+	// transport.TCPConfig to their handshakes.
+	TCPStreams bool
 }
 
 // The limits of a Transport.

@@ -24,6 +24,10 @@ import (
 //     and to accept it.
 const protocol = "swim/1"
 
+// protocolWithTCP is the same use. Only transports with Config.TCPStreams offer
+// it, so it tells each side that the other one has the TCP port.
+const protocolWithTCP = "swim/1+tcp"
+
 // conn is a connection to a verified peer, whichever side has opened it.
 type conn struct {
 	transport *Transport
@@ -50,6 +54,8 @@ type conn struct {
 	used    time.Time // the last one, or the beginning
 	retired bool
 	err     error // the reason of its end
+	port    portState
+	tested  time.Time // the last time that port was tried
 	liveness
 }
 
@@ -116,6 +122,9 @@ func (c *conn) start() {
 	c.used = time.Now()
 	c.timer = time.AfterFunc(time.Hour, c.check)
 	c.schedule(c.used)
+	if c.port == portUntested {
+		c.testPort()
+	}
 	go c.writePackets()
 	go c.readDatagrams()
 	go c.readLargePackets()

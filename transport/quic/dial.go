@@ -39,10 +39,10 @@ type failure struct {
 // t.mu.
 //
 // QUIC doubles the time between its attempts. An old dial would find a peer that
-// has come back seconds late, so it is replaced.
-func (t *Transport) dial(addr netip.AddrPort) *dial {
+// has come back seconds late, so one without a response is replaced after maxAge.
+func (t *Transport) dial(addr netip.AddrPort, maxAge time.Duration) *dial {
 	old := t.dials[addr]
-	if old != nil && (old.answered || time.Since(old.began) < t.config.retryTime()) {
+	if old != nil && (old.answered || time.Since(old.began) < maxAge) {
 		return old
 	}
 	ctx, cancel := context.WithCancelCause(t.closing)
@@ -62,7 +62,7 @@ func (t *Transport) dial(addr netip.AddrPort) *dial {
 // redial dials an address of which the connection is silent.
 func (t *Transport) redial(addr netip.AddrPort) {
 	if !t.closed() && !t.backsOff(addr) {
-		t.dial(addr)
+		t.dial(addr, t.config.retryTime())
 	}
 }
 
@@ -96,7 +96,7 @@ func (t *Transport) runDial(ctx context.Context, d *dial) {
 	defer time.AfterFunc(leastPatience, func() { t.knock(d.addr, unanswered) }).Stop()
 	c, err := t.connect(ctx, d)
 	err = explain(err)
-	t.report(d.addr, err)
+	t.report(d.addr.String(), err)
 
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -155,13 +155,18 @@ func (t *Transport) connect(ctx context.Context, d *dial) (*conn, error) {
 
 // noteFailure records a failure. The caller holds t.mu.
 func (t *Transport) noteFailure(addr netip.AddrPort, f failure) {
-	for other := range t.failures {
-		if len(t.failures) < maxFailures {
+	dropAny(t.failures, maxFailures)
+	t.failures[addr] = f
+}
+
+// dropAny makes room for an entry in a table with a limit.
+func dropAny[V any](table map[netip.AddrPort]V, limit int) {
+	for addr := range table {
+		if len(table) < limit {
 			break
 		}
-		delete(t.failures, other)
+		delete(table, addr)
 	}
-	t.failures[addr] = f
 }
 
 // backsOff reports whether packets must not cause another handshake yet. A dial

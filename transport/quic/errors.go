@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"net"
-	"net/netip"
 	"syscall"
 
 	quicgo "github.com/quic-go/quic-go"
@@ -119,12 +118,15 @@ func asRejection(err error) error {
 }
 
 // report passes err to the function of OnRejection if it is a rejection.
-func (t *Transport) report(peer netip.AddrPort, err error) {
-	if !errors.Is(err, errUnverified) {
-		return
+func (t *Transport) report(peer string, err error) {
+	if errors.Is(err, errUnverified) {
+		t.noteRejection(peer, err)
 	}
+}
+
+func (t *Transport) noteRejection(peer string, err error) {
 	t.count(&t.stats.Rejected)
 	if f := t.onRejection.Load(); f != nil && *f != nil {
-		(*f)(peer.String(), err)
+		(*f)(peer, err)
 	}
 }

@@ -65,7 +65,7 @@ func (a authority) config(names ...string) *tls.Config {
 func clientConfig(name string) *tls.Config {
 	var m transport.MutualTLS
 	must(0, m.SetTLS(trusted.config(name)))
-	return must(withProtocol(m.ClientConfig(nil)))
+	return must(new(Transport).withProtocols(m.ClientConfig(nil)))
 }
 
 // listen returns a transport with a name, which the test closes.

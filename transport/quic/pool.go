@@ -38,6 +38,9 @@ func (t *Transport) adopt(c *conn) error {
 	t.stats.Connections++
 	t.stats.Opened++
 	delete(t.failures, c.addr)
+	if t.tcp != nil {
+		delete(t.tcp.ends, c.addr)
+	}
 	// With two dials at once, each side may see them in another order. If both
 	// chose, they could retire both connections.
 	if t.instance > c.instance {

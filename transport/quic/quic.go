@@ -56,7 +56,9 @@ type Transport struct {
 	socket   *socket
 	endpoint *quicgo.Transport
 	settings *quicgo.Config
+	tcp      *tcpPort // nil without Config.TCPStreams
 
+	rotating    sync.Mutex // keeps both ports at the same certificates
 	mutual      *transport.MutualTLS
 	onRejection atomic.Pointer[func(peer string, err error)]
 
@@ -82,7 +84,8 @@ type Transport struct {
 	stats      Stats
 }
 
-// Stats has the counters of a [Transport].
+// Stats has the counters of a [Transport]. Shed, Refused and Rejected include the
+// connections of [Config.TCPStreams].
 type Stats struct {
 	Connections int // open connections, of both directions
 	Handshakes  int // unfinished handshakes that peers have begun
@@ -98,18 +101,19 @@ type Stats struct {
 	Unread uint64 // packets that arrived while ReadPacket was behind, and failed reads
 }
 
-// Listen listens on c.Bind. Errors wrap transport.ErrInUse if the port is taken.
+// Listen listens on c.Bind. Errors wrap transport.ErrInUse if a port is taken.
 func Listen(c Config) (*Transport, error) {
 	mutual := &transport.MutualTLS{Identity: c.Identity}
 	if err := errors.Join(mutual.SetTLS(c.TLS), c.check()); err != nil {
 		return nil, err
 	}
-	socket, addr, err := bind(c.Bind)
+	c = c.withDefaults()
+	socket, tcp, addr, err := c.bind(c.Bind)
 	if err != nil {
 		return nil, err
 	}
 	t := &Transport{
-		config: c.withDefaults(), addr: addr, instance: rand.Uint64(), socket: newSocket(socket), mutual: mutual,
+		config: c, addr: addr, tcp: tcp, instance: rand.Uint64(), socket: newSocket(socket), mutual: mutual,
 		inbox: make(chan arrival, maxInboxPackets), backlog: make(chan *stream, maxBacklog),
 		conns: make(map[netip.AddrPort][]*conn), dials: make(map[netip.AddrPort]*dial),
 		failures: make(map[netip.AddrPort]failure), handshakes: make(map[netip.Prefix]int),
@@ -124,6 +128,10 @@ func Listen(c Config) (*Transport, error) {
 		return nil, fmt.Errorf("swim: cannot listen for QUIC on %s: %v", addr, err)
 	}
 	go t.accept(listener)
+	if tcp != nil {
+		tcp.tls.OnRejection(t.noteRejection)
+		go t.acceptTCP()
+	}
 	return t, nil
 }
 
@@ -182,7 +190,7 @@ func (t *Transport) WritePacket(p []byte, to string) error {
 	case t.backsOff(addr):
 		t.stats.Unsent++
 	default:
-		t.stats.Unsent += t.dial(addr).queue.push(out, maxQueuedPackets)
+		t.stats.Unsent += t.dial(addr, t.config.retryTime()).queue.push(out, maxQueuedPackets)
 	}
 	return nil
 }
@@ -217,7 +225,12 @@ func (t *Transport) SetTLS(c *tls.Config) error {
 	if t.closed() {
 		return errClosed
 	}
-	return t.mutual.SetTLS(c)
+	t.rotating.Lock()
+	defer t.rotating.Unlock()
+	if err := t.mutual.SetTLS(c); err != nil || t.tcp == nil {
+		return err
+	}
+	return t.tcp.tls.SetTLS(withoutProtocols(c)) // it makes the same checks
 }
 
 // OnRejection sets the function that is called when either side of a connection
@@ -235,6 +248,11 @@ func (t *Transport) Stats() Stats {
 		s.Unsent += t.socket.unsent.Load()
 		s.Unread += t.socket.unread.Load()
 	}
+	if t.tcp != nil {
+		tcp := t.tcp.tls.Stats()
+		s.Shed += tcp.Shed
+		s.Refused += tcp.Refused
+	}
 	return s
 }
 
@@ -250,6 +268,9 @@ func (t *Transport) Close() error {
 
 func (t *Transport) close() {
 	t.untrack()
+	if t.tcp != nil { // before its streams, so that their peers find it closed
+		_ = t.tcp.tls.Close()
+	}
 	t.mu.Lock()
 	t.end()
 	var all []*conn

@@ -30,11 +30,13 @@ var (
 	_ interface{ Connecting(string) bool } = (*Transport)(nil)
 )
 
-func TestContract(t *testing.T) {
+func TestContract(t *testing.T) { testContract(t, func(*Config) {}) }
+
+func testContract(t *testing.T, change func(*Config)) {
 	made, last := 0, new(Transport)
 	swimtest.TestTransport(t, func(t *testing.T) swim.Transport {
 		made++
-		last = listen(t, fmt.Sprint("node", made), func(c *Config) {
+		last = listen(t, fmt.Sprint("node", made), change, func(c *Config) {
 			if made > 1 && last.closed() && strings.Contains(t.Name(), "restart") {
 				c.Bind = last.Addr()
 			}
@@ -207,13 +209,13 @@ func TestUnansweredDialBeginsAnew(t *testing.T) {
 	to := addrPort(silentSocket(t, "127.0.0.1:0").LocalAddr())
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	first := a.dial(to)
+	first := a.dial(to, a.config.retryTime())
 	first.queue.push(packet{}, 1)
-	if a.dial(to) != first {
+	if a.dial(to, a.config.retryTime()) != first {
 		t.Error("a young dial was replaced")
 	}
 	first.began = first.began.Add(-a.config.retryTime())
-	if second := a.dial(to); second == first || len(second.queue.packets) != 1 {
+	if second := a.dial(to, a.config.retryTime()); second == first || len(second.queue.packets) != 1 {
 		t.Error("an old dial was not replaced by one with its packets")
 	}
 }

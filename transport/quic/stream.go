@@ -17,7 +17,8 @@ import (
 )
 
 // DialStream opens a stream to an "ip:port", and returns when the peer has taken
-// it. The error wraps syscall.ECONNREFUSED if the host reports a closed port.
+// it. The error wraps syscall.ECONNREFUSED if the host reports a closed UDP port,
+// or refuses TCP just after it has closed a stream of [Config.TCPStreams].
 //
 // Streams also have the methods PeerIdentity() string, Expires() time.Time and
 // CloseWrite() error.
@@ -32,28 +33,48 @@ func (t *Transport) DialStream(ctx context.Context, to string) (net.Conn, error)
 	ctx, cancel := context.WithTimeout(ctx, t.config.Timeout)
 	defer cancel()
 	began := time.Now()
-	t.presumeAccepted(ctx, addr)
+	var s net.Conn
+	if t.tcp != nil {
+		s, err = t.dialEither(ctx, addr)
+	} else {
+		t.presumeAccepted(ctx, addr)
+		s, err = t.dialQUIC(ctx, addr)
+	}
+	switch {
+	case err == nil:
+		return t.noted(s), nil
+	case t.closed():
+		return nil, errClosed
+	case ctx.Err() != nil, isTimeout(err): // the dial may be older than ctx
+		return nil, fmt.Errorf("swim: no response from %s: %w; %s", addr, cmp.Or(ctx.Err(), err), t.socket.advice(addr, began))
+	}
+	return nil, fmt.Errorf("swim: dial %s: %w", addr, err)
+}
+
+// dialQUIC opens a QUIC stream.
+func (t *Transport) dialQUIC(ctx context.Context, addr netip.AddrPort) (net.Conn, error) {
 	// A connection may turn out to be that of an earlier process, or one that the
 	// peer has ended.
 	const attempts = 3
 	for attempt := 1; ; attempt++ {
-		var s *stream
 		c, err := t.connTo(ctx, addr)
-		if err == nil {
-			if s, err = c.openStream(ctx); err == nil {
-				t.noteStream(c.from, c.identity)
-				return s, nil
-			}
+		if err != nil {
+			return nil, err
 		}
-		switch {
-		case t.closed():
-			return nil, errClosed
-		case ctx.Err() != nil, c == nil && isTimeout(err): // the dial may be older than ctx
-			return nil, fmt.Errorf("swim: no response from %s: %w; %s", addr, cmp.Or(ctx.Err(), err), t.socket.advice(addr, began))
-		case c == nil || !c.hasEnded() && c.replaced.Err() == nil || attempt == attempts:
-			return nil, fmt.Errorf("swim: dial %s: %w", addr, err)
+		s, err := c.openStream(ctx)
+		if err == nil {
+			return s, nil
+		}
+		if !c.hasEnded() && c.replaced.Err() == nil || attempt == attempts {
+			return nil, err
 		}
 	}
+}
+
+// noted tells transport.TrackIdentities of a stream, and returns it.
+func (t *Transport) noted(s net.Conn) net.Conn {
+	t.noteStream(s.RemoteAddr().String(), s.(interface{ PeerIdentity() string }).PeerIdentity())
+	return s
 }
 
 // presumeAccepted tells a node that the host has accepted the stream, in the way
@@ -87,7 +108,7 @@ func (t *Transport) connTo(ctx context.Context, addr netip.AddrPort) (*conn, err
 		if err != nil && err != errReplaced {
 			return nil, err
 		}
-		d := t.dial(addr)
+		d := t.dial(addr, t.config.retryTime())
 		t.mu.Unlock()
 		select {
 		case <-d.done:
@@ -107,10 +128,15 @@ func (t *Transport) AcceptStream() (net.Conn, error) {
 	if t.closed() {
 		return nil, errClosed
 	}
+	var overTCP <-chan net.Conn
+	if t.tcp != nil {
+		overTCP = t.tcp.incoming
+	}
 	select {
 	case s := <-t.backlog:
-		t.noteStream(s.conn.from, s.conn.identity)
-		return s, nil
+		return t.noted(s), nil
+	case s := <-overTCP:
+		return t.noted(s), nil
 	case <-t.closing.Done():
 		return nil, errClosed
 	}
@@ -134,6 +160,9 @@ func (c *conn) openStream(ctx context.Context) (*stream, error) {
 	}
 	t.mu.Lock()
 	s := c.newStream(q)
+	if c.port != portAbsent {
+		s.renewal = time.Now().Add(retestAfter)
+	}
 	t.mu.Unlock()
 	stop := context.AfterFunc(ctx, func() { _ = s.Close() })
 	if _, err = s.Write(opening); err == nil {
@@ -199,9 +228,10 @@ func (c *conn) explain(err error) error {
 
 // stream is a QUIC stream as a net.Conn.
 type stream struct {
-	conn   *conn
-	quic   *quicgo.Stream
-	closed atomic.Bool
+	conn    *conn
+	quic    *quicgo.Stream
+	closed  atomic.Bool
+	renewal time.Time // zero unless the stream stands in for one over TCP
 
 	reading sync.Mutex
 	opened  bool // the peer's opening has been read
@@ -307,5 +337,11 @@ func (s *stream) RemoteAddr() net.Addr { return net.UDPAddrFromAddrPort(s.conn.a
 // PeerIdentity returns the result of Config.Identity for the peer.
 func (s *stream) PeerIdentity() string { return s.conn.identity }
 
-// Expires returns the time at which the connection of the stream ends.
-func (s *stream) Expires() time.Time { return s.conn.expires }
+// Expires returns the time at which the connection of the stream ends. It is
+// earlier if TCP has failed, so that a node soon moves its watch back there.
+func (s *stream) Expires() time.Time {
+	if !s.renewal.IsZero() && s.renewal.Before(s.conn.expires) {
+		return s.renewal
+	}
+	return s.conn.expires
+}

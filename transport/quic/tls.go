@@ -12,19 +12,23 @@ import (
 
 // serverConfig returns the configuration for an incoming connection.
 func (t *Transport) serverConfig(hello *tls.ClientHelloInfo) (*tls.Config, error) {
-	return withProtocol(t.mutual.ServerConfig(hello))
+	return t.withProtocols(t.mutual.ServerConfig(hello))
 }
 
 // clientConfig returns the configuration for a connection to remote.
 func (t *Transport) clientConfig(remote net.Addr) (*tls.Config, error) {
-	return withProtocol(t.mutual.ClientConfig(endpoints{local: t.socket.LocalAddr(), remote: remote}))
+	return t.withProtocols(t.mutual.ClientConfig(endpoints{local: t.socket.LocalAddr(), remote: remote}))
 }
 
-func withProtocol(c *tls.Config, err error) (*tls.Config, error) {
-	if err == nil {
-		c.NextProtos = []string{protocol}
+func (t *Transport) withProtocols(c *tls.Config, err error) (*tls.Config, error) {
+	if err != nil {
+		return nil, err
 	}
-	return c, err
+	c.NextProtos = []string{protocol}
+	if t.tcp != nil {
+		c.NextProtos = []string{protocolWithTCP, protocol}
+	}
+	return c, nil
 }
 
 // endpoints is the Conn of a tls.ClientHelloInfo. As in incoming handshakes, it
@@ -51,14 +55,19 @@ const leastUse = time.Second
 // then the connection is retired, so the new watch gets another; and the peer,
 // with its own random age, has not ended the old one.
 func (t *Transport) identify(q *quicgo.Conn, addr netip.AddrPort) (*conn, error) {
-	identity, until, err := t.mutual.Identify(q.ConnectionState().TLS)
+	state := q.ConnectionState().TLS
+	identity, until, err := t.mutual.Identify(state)
 	if err != nil {
 		return nil, unverified{err}
 	}
 	now, maxAge := time.Now(), t.config.MaxAge
 	age := min(maxAge-rand.N(maxAge/8+1), until.Sub(now))
-	return &conn{
+	c := &conn{
 		transport: t, quic: q, addr: addr, from: addr.String(), identity: identity,
 		renewAt: now.Add(max(age/2, min(leastUse, maxAge/2))), expires: now.Add(age),
-	}, nil
+	}
+	if state.NegotiatedProtocol == protocolWithTCP {
+		c.port = portUntested
+	}
+	return c, nil
 }

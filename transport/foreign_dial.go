@@ -48,6 +48,11 @@ func (t *TCP) dialForeign(ctx context.Context, addr netip.AddrPort) (net.Conn, e
 		if err != nil {
 			return nil, err
 		}
+		// Only a net.Dialer reports this by itself. A node needs it before the
+		// TLS handshake, which a paused peer does not finish.
+		if trace := httptrace.ContextClientTrace(ctx); trace != nil && trace.ConnectDone != nil {
+			trace.ConnectDone("tcp", addr.String(), nil)
+		}
 		return c, nil
 	case <-ctx.Done():
 	}

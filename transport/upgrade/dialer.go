@@ -8,6 +8,7 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"net/http/httptrace"
 	"net/url"
 	"strings"
 	"syscall"
@@ -53,6 +54,11 @@ func (d Dialer) DialContext(ctx context.Context, network, addr string) (net.Conn
 	conn, err := dial(ctx, network, addr)
 	if err != nil {
 		return nil, err
+	}
+	// Only a net.Dialer reports this by itself. A node needs it before the
+	// response, which a paused peer does not send.
+	if trace := httptrace.ContextClientTrace(ctx); d.Dial != nil && trace != nil && trace.ConnectDone != nil {
+		trace.ConnectDone(network, addr, nil)
 	}
 	stop := context.AfterFunc(ctx, func() { _ = conn.SetDeadline(time.Unix(1, 0)) })
 	upgraded, err := handshake(conn, request)

@@ -10,6 +10,7 @@ import (
 	"net"
 	"net/http"
 	"net/http/httptest"
+	"net/http/httptrace"
 	"strings"
 	"syscall"
 	"testing"
@@ -250,4 +251,22 @@ func TestDialer(t *testing.T) {
 	if _, err := d.DialContext(t.Context(), "tcp", "10.0.0.1:80"); err == nil || !strings.Contains(err.Error(), "slash") {
 		t.Errorf("without a slash: %v", err)
 	}
+}
+
+// A paused server does not respond, so a node has to learn earlier that its host
+// has accepted, also from a Dial that is no net.Dialer.
+func TestAcceptIsReportedBeforeTheResponse(t *testing.T) {
+	testenv.Virtual(t, func(t *testing.T) {
+		var reported string
+		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+		defer cancel()
+		ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{ConnectDone: func(_, addr string, _ error) { reported = addr }})
+		d := Dialer{Dial: func(context.Context, string, string) (net.Conn, error) {
+			near, _ := net.Pipe()
+			return near, nil
+		}}
+		if _, err := d.DialContext(ctx, "tcp", "10.0.0.1:80"); err == nil || reported != "10.0.0.1:80" {
+			t.Errorf("reported %q, and returned %v", reported, err)
+		}
+	})
 }

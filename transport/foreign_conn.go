@@ -137,6 +137,9 @@ func (c *foreignConn) RemoteAddr() net.Addr { return net.TCPAddrFromAddrPort(c.p
 // Unwrap returns the connection of the user.
 func (c *foreignConn) Unwrap() any { return c.Conn }
 
+// OwnedByUser tells a node that the end of c does not prove the end of a process.
+func (c *foreignConn) OwnedByUser() {}
+
 // SetKeepAliveConfig configures the socket, if there is one.
 func (c *foreignConn) SetKeepAliveConfig(config net.KeepAliveConfig) error {
 	return setKeepAlive(c.Conn, config)

@@ -21,7 +21,8 @@ type TCPConfig struct {
 	// Deadlines work if they end a call with os.ErrDeadlineExceeded, and Read
 	// works again afterwards. Copy other connections through a [net.Pipe].
 	// Close and RemoteAddr may block. A method PeerIdentity protects streams
-	// only: use [ListenTLS] to bind names to peers.
+	// only: use [ListenTLS] to bind names to peers. With a Listener or a Dial,
+	// a killed process is suspected first, and not declared failed at once.
 	//
 	// The transport closes it in Close. After an error of ListenTCP or
 	// ListenTLS, it still belongs to the caller. An error of Accept that

@@ -28,8 +28,9 @@
 // A FIN comes from the end of a process, or from a proxy before it. So a failure
 // needs a FIN, then two refused connections, then silence to pings, and a second
 // member that finds the port closed and the process silent. Anything less begins
-// an ordinary suspicion, which the process can refute. Silence counts only if
-// packets reached the process lately; see hearsPackets.
+// an ordinary suspicion, which the process can refute. The silence rules out a
+// proxy only if packets take another path, and reached the process lately; see
+// hearsPackets. A [DirectFIN] rules it out by itself.
 //
 // All of it is about one epoch of a member, so a process that replaces another
 // one at once is never blamed for its end.

@@ -53,6 +53,7 @@ type look struct {
 	began      time.Duration
 	seq        uint32 // number of its pings and requests
 	fin        bool   // a watch of this node ended by a FIN
+	direct     bool   // that was a DirectFIN
 	state      state
 
 	next  time.Duration // the next ping and dial
@@ -105,8 +106,10 @@ func (l *look) deadline() time.Duration {
 	return l.began + 2*lookTime
 }
 
-// look begins to look at a process, or adds a FIN to what is known of it.
-func (m *Machine) look(name, addr string, epoch uint64, fin bool) *look {
+// look begins to look at a process, or adds a FIN to what is known of it. by is
+// the end of its watch, or 0.
+func (m *Machine) look(name, addr string, epoch uint64, by End) *look {
+	fin, direct := by == FIN || by == DirectFIN, by == DirectFIN
 	i := slices.IndexFunc(m.looks, func(l *look) bool { return l.name == name && l.epoch == epoch })
 	if i >= 0 && m.looks[i].isOutdated(m.now, fin) {
 		m.looks = slices.Delete(m.looks, i, i+1)
@@ -115,7 +118,7 @@ func (m *Machine) look(name, addr string, epoch uint64, fin bool) *look {
 	if i >= 0 {
 		l := m.looks[i]
 		if fin && !l.fin {
-			l.fin = true
+			l.fin, l.direct = true, direct
 			m.askWatchers(l)
 			m.conclude(l)
 		}
@@ -124,7 +127,7 @@ func (m *Machine) look(name, addr string, epoch uint64, fin bool) *look {
 	if len(m.looks) >= maxLooks && !m.dropLook(fin) {
 		return nil
 	}
-	l := m.newLook(name, addr, epoch, fin)
+	l := m.newLook(name, addr, epoch, fin, direct)
 	m.looks = append(m.looks, l)
 	m.stats.Looks++
 	if fin {
@@ -134,8 +137,11 @@ func (m *Machine) look(name, addr string, epoch uint64, fin bool) *look {
 	return l
 }
 
-func (m *Machine) newLook(name, addr string, epoch uint64, fin bool) *look {
-	return &look{name: name, addr: addr, epoch: epoch, fin: fin, began: m.now, seq: m.next(), next: m.now, pause: firstPause, ask: noDeadline}
+func (m *Machine) newLook(name, addr string, epoch uint64, fin, direct bool) *look {
+	return &look{
+		name: name, addr: addr, epoch: epoch, fin: fin, direct: direct,
+		began: m.now, seq: m.next(), next: m.now, pause: firstPause, ask: noDeadline,
+	}
 }
 
 // isOutdated reports whether a process may have ended since the look at it. A
@@ -243,7 +249,7 @@ func (m *Machine) weigh(l *look) {
 func (m *Machine) conclude(l *look) {
 	switch {
 	case l.state != gone:
-	case l.fin && m.hearsPackets(l.name):
+	case l.direct || l.fin && m.hearsPackets(l.name):
 		kind := Crashed
 		if !l.confirmed {
 			if m.now < l.since+lonelySilence || !m.isAlone() {
@@ -338,7 +344,7 @@ func (m *Machine) repeatLooks(name string) {
 	m.looks = slices.DeleteFunc(m.looks, func(l *look) bool { return l.name == name && !(l.fin && l.tries()) })
 	for _, l := range m.looks {
 		if l.name == name {
-			*l = *m.newLook(name, l.addr, l.epoch, true)
+			*l = *m.newLook(name, l.addr, l.epoch, true, l.direct)
 		}
 	}
 }
@@ -401,7 +407,7 @@ func (m *Machine) receiveLook(from core.Path, msg *wire.Message) {
 	case !protocol.Live(target.State):
 		result = protocol.Gone
 	default:
-		l := m.look(target.Name, target.Addr, target.Epoch, false)
+		l := m.look(target.Name, target.Addr, target.Epoch, 0)
 		if l == nil {
 			return
 		}

@@ -32,7 +32,8 @@ type Config struct {
 	Members Members
 	Seed    uint64
 	// OneWay means that packets use the same connections as streams. Then a
-	// proxy before a living process looks like its end, and no FIN is proof.
+	// proxy before a living process looks like its end, and only a DirectFIN
+	// is proof.
 	OneWay bool
 	// Role returns the role of a member. If it is nil, all are watchers.
 	Role func(wire.Member) protocol.Role
@@ -245,10 +246,8 @@ func (m *Machine) Ended(now time.Duration, id uint32, by End) {
 	}
 	t.end(m.now)
 	switch by {
-	case FIN:
-		m.suspectEnd(t, true)
-	case Reset:
-		m.suspectEnd(t, false)
+	case FIN, DirectFIN, Reset:
+		m.suspectEnd(t, by)
 	case Goodbye: // the member leaves, or has too many watches
 		m.backOff(t)
 	case Expired: // it was no vain attempt, however short
@@ -263,6 +262,8 @@ type End uint8
 const (
 	// FIN: the other side has closed it.
 	FIN End = iota + 1
+	// DirectFIN: the same, and no proxy lay between the two processes.
+	DirectFIN
 	// Reset is any other error.
 	Reset
 	// Goodbye: the process said that it closes the stream.

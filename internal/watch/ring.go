@@ -214,14 +214,14 @@ func (m *Machine) targetDialed(t *target, result Result, epoch uint64) {
 		m.backOff(t)
 	case result == Refused:
 		t.id = 0
-		m.suspectEnd(t, false)
+		m.suspectEnd(t, Reset)
 	default:
 		m.backOff(t)
 	}
 }
 
 // suspectEnd looks whether the process has ended.
-func (m *Machine) suspectEnd(t *target, fin bool) {
+func (m *Machine) suspectEnd(t *target, by End) {
 	m.backOff(t)
-	m.look(t.name, t.addr, t.epoch, fin)
+	m.look(t.name, t.addr, t.epoch, by)
 }

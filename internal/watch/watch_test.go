@@ -40,6 +40,8 @@ func first(r watch.Result, until int, next watch.Result) func(int) watch.Result 
 
 var refused = always(watch.Refused)
 
+func oneWay(c *watch.Config) { c.OneWay = true }
+
 // Only the end of a process is reported as one.
 func TestSituations(t *testing.T) {
 	const confirmed, lives = protocol.Gone, protocol.Living
@@ -71,7 +73,14 @@ func TestSituations(t *testing.T) {
 		"alone, killed":                     {others: -1, end: watch.FIN, dial: refused, busy: dead, want: watch.CrashedUnseen, from: 700, to: 760},
 		"alone, proxy killed, process busy": {others: -1, end: watch.FIN, dial: refused, busy: 680 * time.Millisecond},
 
-		"streams only":       {config: func(c *watch.Config) { c.OneWay = true }, end: watch.FIN, dial: refused, busy: dead, found: confirmed, want: watch.Suspect, from: 50, to: 60},
+		"direct":              {config: oneWay, end: watch.DirectFIN, dial: refused, busy: dead, found: confirmed, want: watch.Crashed, from: 50, to: 60},
+		"direct, ping lost":   {config: oneWay, mute: true, end: watch.DirectFIN, dial: refused, busy: dead, found: confirmed, want: watch.Crashed, from: 50, to: 60},
+		"direct, alone":       {config: oneWay, others: -1, end: watch.DirectFIN, dial: refused, busy: dead, want: watch.CrashedUnseen, from: 700, to: 760},
+		"direct, unconfirmed": {config: oneWay, end: watch.DirectFIN, dial: refused, busy: dead, want: watch.Suspect, from: 1000, to: 1000},
+		"direct, greets":      {config: oneWay, end: watch.DirectFIN, dial: always(watch.Greeted), busy: dead, found: confirmed},
+		"direct, acks":        {config: oneWay, end: watch.DirectFIN, dial: refused, found: confirmed},
+
+		"streams only":       {config: oneWay, end: watch.FIN, dial: refused, busy: dead, found: confirmed, want: watch.Suspect, from: 50, to: 60},
 		"packets blocked":    {blocked: true, end: watch.FIN, dial: refused, busy: dead, found: confirmed, want: watch.Suspect, from: 50, to: 60},
 		"packets never came": {mute: true, end: watch.FIN, dial: refused, busy: dead, found: confirmed, want: watch.Suspect, from: 50, to: 60},
 	} {

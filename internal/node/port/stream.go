@@ -104,12 +104,16 @@ func (p *Port) respond(ctx context.Context, s *peerStream, frame *unopenedFrame)
 			return false, err
 		}
 	}
+	watched := response.Kind == protocol.Watched && *protocol.WatchPurpose(response) != protocol.GreetingOnly
+	if watched {
+		response.Payload = []byte(p.socketEnds(s.conn, false))
+	}
 	message, err := p.encodeFrame(ctx, response)
 	if err != nil {
 		return false, err
 	}
 	s.setStage(responding)
-	if response.Kind == protocol.Watched && *protocol.WatchPurpose(response) != protocol.GreetingOnly {
+	if watched {
 		s.watcher = sender
 	}
 	if err := p.writeFrame(s, message); err != nil || response.Kind != protocol.Receipt {

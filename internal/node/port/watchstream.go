@@ -34,7 +34,10 @@ const (
 var keepAlive = net.KeepAliveConfig{Enable: true, Idle: 2 * time.Minute, Interval: 10 * time.Second, Count: 3}
 
 // Watch is the stream to a member that this node watches.
-type Watch struct{ conn *conn }
+type Watch struct {
+	conn   *conn
+	direct bool // both processes see the same socket; see socketEnds
+}
 
 // Close ends the watch.
 func (w *Watch) Close() { _ = w.conn.Close() }
@@ -44,24 +47,25 @@ func (w *Watch) Close() { _ = w.conn.Close() }
 func (p *Port) Greet(a watch.Action, self wire.Sender, limit time.Duration) (greeted *Watch, result watch.Result, epoch uint64) {
 	ctx, cancel := context.WithTimeout(p.Context, limit)
 	defer cancel()
-	conn, err := p.dialStream(ctx, a.Addr)
+	accepted := &acceptance{report: func() {}}
+	conn, err := p.dialStream(accepted.trace(ctx, a.Addr), a.Addr)
 	if err != nil {
-		return nil, dialResult(ctx, err), 0
+		return nil, dialResult(ctx, err, accepted.noted.Load()), 0
 	}
 	conn.works = false // a watch is closed under the lock
 	stop := context.AfterFunc(ctx, func() { _ = conn.Close() })
-	epoch, err = p.askGreeting(ctx, conn, a, self)
+	epoch, ends, err := p.askGreeting(ctx, conn, a, self)
 	if !stop() || err != nil {
 		_ = conn.Close()
 		return nil, greetResult(ctx, err), 0
 	}
 	conn.setKeepAlive(keepAlive)
-	return &Watch{conn}, watch.Greeted, epoch
+	return &Watch{conn, ends != "" && ends == p.socketEnds(conn, true)}, watch.Greeted, epoch
 }
 
 // askGreeting says which process this node wants to watch, and returns the
-// epoch of the process that responds.
-func (p *Port) askGreeting(ctx context.Context, conn *conn, a watch.Action, self wire.Sender) (epoch uint64, err error) {
+// epoch of the process that responds, and the ends of the socket that it sees.
+func (p *Port) askGreeting(ctx context.Context, conn *conn, a watch.Action, self wire.Sender) (epoch uint64, ends string, err error) {
 	request := &wire.Message{Kind: protocol.Watch, Seq: max(a.ID, 1), Target: a.Name, Sender: self}
 	*protocol.TargetEpoch(request) = a.Epoch
 	if a.Kind == watch.Greet {
@@ -72,31 +76,37 @@ func (p *Port) askGreeting(ctx context.Context, conn *conn, a watch.Action, self
 		err = p.writeFrame(conn, message)
 	}
 	if err != nil {
-		return 0, err
+		return 0, "", err
 	}
 	frame, err := p.readFrame(conn)
 	if err != nil {
-		return 0, err
+		return 0, "", err
 	}
 	defer frame.free()
 	if err := rejectionIn(frame.first()); err != nil {
-		return 0, err
+		return 0, "", err
 	}
 	from := core.Path{Addr: a.Addr, Stream: true, Identity: p.identity(conn)}
 	err = p.withMessage(ctx, frame, from, func(in *Inbound) error {
 		if in.Msg.Kind != protocol.Watched || in.Msg.Sender.Name != a.Name || protocol.CheckMessage(&in.Msg) != nil || !from.Allows(a.Name) {
 			return cause.ErrRejected
 		}
-		epoch = in.Msg.Sender.Epoch
+		epoch, ends = in.Msg.Sender.Epoch, string(in.Msg.Payload)
 		return nil
 	})
-	return epoch, err
+	return epoch, ends, err
 }
 
-func dialResult(ctx context.Context, err error) watch.Result {
+// dialResult returns the result of a stream that did not open. If the host has
+// accepted it, a handshake has failed, such as that of TLS.
+func dialResult(ctx context.Context, err error, accepted bool) watch.Result {
 	switch {
 	case cause.PortClosed(err):
 		return watch.Refused
+	case accepted && ctx.Err() != nil:
+		return watch.Hung
+	case accepted && isClosed(err):
+		return watch.Dropped
 	case ctx.Err() != nil, sockerr.Of(err) == sockerr.Unreachable:
 		return watch.Silent
 	}
@@ -128,6 +138,8 @@ func (w *Watch) Wait() watch.End {
 	switch n, err := io.ReadFull(conn, b[:]); {
 	case n == 1 && b[0] == goodbye:
 		return watch.Goodbye
+	case errors.Is(err, io.EOF) && w.direct: // crypto/tls reports that with or without its closing alert
+		return watch.DirectFIN
 	case errors.Is(err, io.EOF):
 		return watch.FIN
 	case errors.Is(err, os.ErrDeadlineExceeded):

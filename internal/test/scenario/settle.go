@@ -13,7 +13,10 @@ import (
 )
 
 // idleTime is the last part of the agreement, in which the traffic is measured.
-const idleTime = 10 * time.Second
+// If it is too high, the measurement goes on for idleCycle in all: the default
+// SyncInterval. Over TLS, one periodic comparison can double the sends of a pair
+// within idleTime.
+const idleTime, idleCycle = 10 * time.Second, 30 * time.Second
 
 // settle follows the nodes from the last step to the end.
 func (r *run) settle() {
@@ -109,6 +112,11 @@ func (r *run) awaitAgreement() {
 	if n := len(r.living()); n > 1 { // a single one is isolated, and keeps searching
 		last, seconds := len(sent)-1, int(idleTime/time.Second)
 		r.idleRate = float64(sent[last]-sent[last-seconds]) / float64(seconds*n)
+		if r.idleRate > r.idleLimit {
+			r.observeUntil(r.now() + idleCycle - idleTime)
+			all, _ := r.net.counts()
+			r.idleRate = float64(all-sent[last-seconds]) / idleCycle.Seconds() / float64(n)
+		}
 	}
 }
 

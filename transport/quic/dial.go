@@ -20,7 +20,7 @@ var (
 // dial is an attempt to connect to an address. Transport.mu guards it.
 type dial struct {
 	addr     netip.AddrPort
-	began    time.Time
+	began    time.Time // the earliest time of its first packet
 	queue    queue
 	answered bool // the peer has shown a valid certificate
 	cancel   context.CancelCauseFunc
@@ -32,7 +32,8 @@ type dial struct {
 // side did not accept the other.
 type failure struct {
 	at      time.Time
-	refused bool // its port was closed, or it has begun no handshake
+	refused bool // its port was closed
+	cheap   bool // the peer has begun no handshake
 }
 
 // dial returns the dial of an address, and begins one if needed. The caller holds
@@ -46,7 +47,7 @@ func (t *Transport) dial(addr netip.AddrPort, maxAge time.Duration) *dial {
 		return old
 	}
 	ctx, cancel := context.WithCancelCause(t.closing)
-	d := &dial{addr: addr, began: time.Now(), cancel: cancel, done: make(chan struct{})}
+	d := &dial{addr: addr, began: later(time.Now(), t.lastRefusal(addr).Add(redialPause)), cancel: cancel, done: make(chan struct{})}
 	if old != nil {
 		d.queue, old.queue = old.queue, queue{}
 		t.endDial(old, errReplaced)
@@ -55,7 +56,7 @@ func (t *Transport) dial(addr netip.AddrPort, maxAge time.Duration) *dial {
 		t.shedDial()
 	}
 	t.dials[addr] = d
-	go t.runDial(ctx, d)
+	go t.runDial(ctx, d, time.Until(d.began))
 	return d
 }
 
@@ -89,11 +90,11 @@ func (t *Transport) endDial(d *dial, err error) {
 	close(d.done)
 }
 
-func (t *Transport) runDial(ctx context.Context, d *dial) {
+func (t *Transport) runDial(ctx context.Context, d *dial, pause time.Duration) {
+	time.Sleep(pause)
 	ctx, cancel := context.WithTimeout(ctx, t.config.Timeout)
 	defer cancel()
-	unanswered := func() bool { return t.dials[d.addr] == d && !d.answered }
-	defer time.AfterFunc(leastPatience, func() { t.knock(d.addr, unanswered) }).Stop()
+	defer time.AfterFunc(leastPatience, func() { t.knock(d.addr) }).Stop()
 	c, err := t.connect(ctx, d)
 	err = explain(err)
 	t.report(d.addr.String(), err)
@@ -106,7 +107,7 @@ func (t *Transport) runDial(ctx context.Context, d *dial) {
 		}
 	}
 	if err != nil && t.dials[d.addr] == d && !isTimeout(err) {
-		t.noteFailure(d.addr, failure{at: time.Now(), refused: err == errPeerFull && !d.answered})
+		t.noteFailure(d.addr, failure{at: time.Now(), cheap: err == errPeerFull && !d.answered})
 		// Streams that wait on a silent connection have to learn of a rejection.
 		if old := t.current(d.addr); old != nil && errors.Is(err, errUnverified) && old.silence(time.Now()) > 0 && old.stalled {
 			old.giveWay()
@@ -173,5 +174,5 @@ func dropAny[V any](table map[netip.AddrPort]V, limit int) {
 // that is refused costs its host nothing, and finds a restart at once.
 func (t *Transport) backsOff(addr netip.AddrPort) bool {
 	f, ok := t.failures[addr]
-	return ok && !f.refused && time.Since(f.at) < t.config.retryTime()
+	return ok && !f.cheap && time.Since(f.at) < t.config.retryTime()
 }

@@ -85,16 +85,10 @@ func listen(t *testing.T, name string, changes ...func(*Config)) *Transport {
 
 // setTimeout changes Config.Timeout of a transport at rest. The TLS handshakes
 // that it accepts keep the earlier timeout.
-func setTimeout(t *testing.T, tr *Transport, timeout time.Duration) {
-	t.Helper()
-	await(t, "no knock reads the timeout", func() bool {
-		tr.mu.Lock()
-		defer tr.mu.Unlock()
-		if tr.knocks == 0 {
-			tr.config.Timeout = timeout
-		}
-		return tr.knocks == 0
-	})
+func setTimeout(tr *Transport, timeout time.Duration) {
+	tr.mu.Lock()
+	defer tr.mu.Unlock()
+	tr.config.Timeout = timeout
 }
 
 // advance makes the connections of transports older by d. A lifetime that is

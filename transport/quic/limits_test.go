@@ -120,7 +120,7 @@ func connectSilently(t *testing.T, to *Transport, hello bool) (*quicgo.Conn, fun
 func TestConnectionWithoutHelloEnds(t *testing.T) {
 	t.Parallel()
 	b := listen(t, "b")
-	setTimeout(t, b, time.Second)
+	setTimeout(b, time.Second)
 	q, vanish := connectSilently(t, b, false)
 	defer vanish()
 	await(t, "it is closed", func() bool { return q.Context().Err() != nil && b.Stats().Handshakes == 0 })

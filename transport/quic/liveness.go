@@ -2,33 +2,25 @@ package quic
 
 import (
 	"context"
-	"errors"
-	"net"
-	"net/netip"
-	"slices"
-	"syscall"
 	"time"
 )
 
 // No kernel closes the connections of a process that has ended. So a connection
 // notices when the peer acknowledges nothing, and takes three steps:
 //
-//  1. It knocks, to learn whether the port is closed.
+//  1. It ends if the host has refused a packet; see refusal.go.
 //  2. It dials anew, because a new process may have the port. A stateless reset
 //     would need a key that outlives the process.
 //  3. Much later, it ends. The peer may only be paused, and a node suspects a
 //     member when a stream to it breaks.
 
 const (
-	// leastPatience and four round trips are the silence before a knock. A
-	// peer may delay its acknowledgement by 25 ms.
+	// leastPatience and four round trips are the silence before the first
+	// step. A peer may delay its acknowledgement by 25 ms.
 	leastPatience = 100 * time.Millisecond
 	// stallFactor times as much silence causes a new dial. A handshake is a
 	// burden for a peer that is only busy.
 	stallFactor = 3
-	// knockTries is the number of bytes that a knock sends. One may be lost, or
-	// arrive just before the port is closed.
-	knockTries = 3
 	// maxSilence is the silence after which a connection ends.
 	maxSilence = 30 * time.Second
 	// keepAlive is the maximum time without traffic on a connection that has
@@ -43,7 +35,8 @@ type liveness struct {
 	since       time.Time   // the first such time without a response, or zero
 	received    uint64      // the number of QUIC packets that had arrived by then
 	unconfirmed queue       // the last packets since then
-	knocked     bool
+	refused     bool        // the host has reported a closed port since then
+	overdue     bool        // the silence has outlasted the patience
 	stalled     bool
 }
 
@@ -99,7 +92,7 @@ func (c *conn) schedule(now time.Time) {
 	}
 	switch silence := now.Sub(c.since); {
 	case c.since.IsZero():
-	case !c.knocked:
+	case !c.overdue || c.refused:
 		next = min(next, c.patience()-silence)
 	case !c.stalled:
 		next = min(next, stallFactor*c.patience()-silence)
@@ -119,6 +112,10 @@ func (c *conn) check() {
 	switch {
 	case !now.Before(c.expires):
 		c.end(errAged)
+	case c.refused && silence >= c.patience():
+		lost := c.unconfirmed.packets
+		c.end(errPortClosed)
+		t.retryRefused(c.addr, lost)
 	case silence >= maxSilence:
 		c.end(errSilent)
 	case addrPort(c.quic.RemoteAddr()) != c.addr: // another process may get c.addr
@@ -134,10 +131,10 @@ func (c *conn) check() {
 	if len(c.streams) > 0 && !now.Before(c.keepAliveAt()) {
 		c.ping(now)
 	}
-	if !c.knocked && silence >= c.patience() {
-		c.knocked = true
+	if !c.overdue && silence >= c.patience() {
+		c.overdue = true
 		c.ping(now) // a stream that waits for its reader has sent nothing
-		go t.knock(c.addr, func() bool { return c.err == nil && c.silence(time.Now()) > 0 && c.knocked })
+		go t.knock(c.addr)
 	}
 	if !c.stalled && silence >= stallFactor*c.patience() {
 		if c.stalled = true; t.current(c.addr) == c {
@@ -174,60 +171,6 @@ func (c *conn) pingUntilDone(ctx context.Context) {
 		}
 		timer.Reset(c.patience())
 	})
-}
-
-// knock ends the dial and the connections of an address if its host reports that
-// the port is closed, and the peer is still silent by then. silent is called with
-// t.mu held.
-func (t *Transport) knock(addr netip.AddrPort, silent func() bool) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	if t.knocks >= maxKnocks || !silent() {
-		return
-	}
-	t.knocks++
-	t.mu.Unlock()
-	closed := t.isPortClosed(addr, func() bool {
-		t.mu.Lock()
-		defer t.mu.Unlock()
-		return silent()
-	})
-	t.mu.Lock()
-	if t.knocks--; !closed || !silent() {
-		return
-	}
-	t.noteFailure(addr, failure{at: time.Now(), refused: true})
-	if d := t.dials[addr]; d != nil && !d.answered {
-		t.endDial(d, errRefused)
-	}
-	for _, c := range slices.Clone(t.conns[addr]) {
-		c.end(errPortClosed)
-	}
-}
-
-// isPortClosed sends a byte that QUIC ignores, and waits for an ICMP error. Only a
-// connected socket gets those, so it needs one of its own. It tries again
-// while the peer is silent.
-func (t *Transport) isPortClosed(addr netip.AddrPort, silent func() bool) bool {
-	source := *t.socket.LocalAddr().(*net.UDPAddr)
-	source.Port = 0
-	socket, err := net.DialUDP("udp", &source, net.UDPAddrFromAddrPort(addr))
-	if err != nil {
-		return false
-	}
-	defer socket.Close()
-	defer context.AfterFunc(t.closing, func() { _ = socket.Close() })()
-	for range knockTries {
-		_ = socket.SetDeadline(time.Now().Add(t.config.retryTime() / knockTries))
-		b := []byte{0}
-		if _, err = socket.Write(b); !errors.Is(err, syscall.ECONNREFUSED) { // a failed send is a lost byte
-			_, err = socket.Read(b)
-		}
-		if !isTimeout(err) || !silent() {
-			break
-		}
-	}
-	return errors.Is(err, syscall.ECONNREFUSED)
 }
 
 func later(a, b time.Time) time.Time {

@@ -74,13 +74,13 @@ type Transport struct {
 	inbox      chan arrival
 	inboxBytes atomic.Int64
 	backlog    chan *stream
+	knocks     atomic.Int32
 
 	mu         sync.Mutex                 // guards all below, and the state of each conn
 	conns      map[netip.AddrPort][]*conn // oldest first
 	dials      map[netip.AddrPort]*dial
 	failures   map[netip.AddrPort]failure
 	handshakes map[netip.Prefix]int // incoming ones, by the network of the peer
-	knocks     int
 	stats      Stats
 }
 
@@ -113,11 +113,12 @@ func Listen(c Config) (*Transport, error) {
 		return nil, err
 	}
 	t := &Transport{
-		config: c, addr: addr, tcp: tcp, instance: rand.Uint64(), socket: newSocket(socket), mutual: mutual,
+		config: c, addr: addr, tcp: tcp, instance: rand.Uint64(), mutual: mutual,
 		inbox: make(chan arrival, maxInboxPackets), backlog: make(chan *stream, maxBacklog),
 		conns: make(map[netip.AddrPort][]*conn), dials: make(map[netip.AddrPort]*dial),
 		failures: make(map[netip.AddrPort]failure), handshakes: make(map[netip.Prefix]int),
 	}
+	t.socket = newSocket(socket, t.noteRefusal)
 	t.notePacket, t.noteStream, t.untrack = transport.TrackIdentities(t)
 	t.settings = t.config.settings()
 	t.closing, t.end = context.WithCancel(context.Background())
@@ -182,17 +183,23 @@ func (t *Transport) WritePacket(p []byte, to string) error {
 	if t.closed() {
 		return errClosed
 	}
+	t.post(addr, out)
+	return nil
+}
+
+// post gives a packet to the connection or the dial of an address. The caller
+// holds t.mu.
+func (t *Transport) post(addr netip.AddrPort, out packet) {
 	switch c := t.current(addr); {
 	case c != nil:
 		if c.send(out); c.stalled {
 			t.redial(addr)
 		}
-	case t.backsOff(addr):
+	case t.closed() || t.backsOff(addr):
 		t.stats.Unsent++
 	default:
 		t.stats.Unsent += t.dial(addr, t.config.retryTime()).queue.push(out, maxQueuedPackets)
 	}
-	return nil
 }
 
 // Prompt reports that WritePacket never waits.

@@ -246,7 +246,7 @@ func TestSilentPeer(t *testing.T) {
 	t.Parallel()
 	a, b := listen(t, "a"), listen(t, "b")
 	watch, _ := pipe(t, a, b)
-	setTimeout(t, a, 2*time.Second)
+	setTimeout(a, 2*time.Second)
 	kill(b)
 	silentSocket(t, b.Addr())
 	for range 10 * maxQueuedPackets { // SendDatagram would block
@@ -345,7 +345,7 @@ func TestCloseTellsThePeers(t *testing.T) {
 	began := time.Now()
 	_ = a.Close()
 	inTime := time.Since(began) < closeLinger // after that, Close drops unsent data
-	silentSocket(t, a.Addr())                 // so no knock finds it out
+	silentSocket(t, a.Addr())                 // so no refusal finds it out
 	if got := <-rest; got != "goodbye <nil>" && (inTime || hunting()) {
 		t.Errorf("the peer has read %q", got)
 	}

@@ -94,18 +94,15 @@ func TestRestartAfterCloseGetsTheFirstPacket(t *testing.T) {
 	deliver(t, a, listen(t, "b", func(c *Config) { c.Bind = b.Addr() }), "sent once")
 }
 
-// The knock of a dial may be lost, or come before the port is closed.
+// The first packets of a dial may come before the port is closed.
 func TestDialFindsAPortThatClosesLate(t *testing.T) {
 	t.Parallel()
 	skipWithoutICMP(t)
 	a, port := listen(t, "a", func(c *Config) { c.Timeout = 10 * time.Second }), silentSocket(t, "127.0.0.1:0")
 	go func() {
 		defer port.Close()
-		for p := make([]byte, 2048); ; {
-			if n, err := port.Read(p); n == 1 || err != nil {
-				return
-			}
-		}
+		_, _ = port.Read(make([]byte, 2048))
+		<-time.After(leastPatience / 2)
 	}()
 	if _, err := dialStream(t, a, port.LocalAddr().String()); !errors.Is(err, syscall.ECONNREFUSED) {
 		t.Errorf("DialStream: %v, want a refusal", err)

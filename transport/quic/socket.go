@@ -6,6 +6,7 @@ import (
 	"errors"
 	"net"
 	"net/netip"
+	"os"
 	"sync/atomic"
 	"syscall"
 	"time"
@@ -13,8 +14,13 @@ import (
 	"golang.org/x/net/ipv4"
 )
 
-// readPause is the pause after a failed read, which may fail again at once.
-const readPause = 10 * time.Millisecond
+const (
+	// readPause is the pause after a failed read, which may fail again at once.
+	readPause = 10 * time.Millisecond
+	// sendTries is the maximum number of sends of a packet that fail with the
+	// ICMP errors of earlier packets.
+	sendTries = 8
+)
 
 // socket turns the errors of the system into lost packets. quic-go ends a
 // connection when a send fails, without telling the peer, and all connections
@@ -27,6 +33,9 @@ type socket struct {
 	*net.UDPConn
 	batches *ipv4.PacketConn // serves IPv6 too
 
+	hearsErrors bool // it gets ICMP errors, and calls refused for a closed port
+	refused     func(to netip.AddrPort, quoted []byte)
+
 	unsent, unread atomic.Uint64
 	lastFailure    atomic.Pointer[sendFailure]
 }
@@ -37,16 +46,26 @@ type sendFailure struct {
 	err error
 }
 
-func newSocket(c *net.UDPConn) *socket { return &socket{UDPConn: c, batches: ipv4.NewPacketConn(c)} }
+func newSocket(c *net.UDPConn, refused func(to netip.AddrPort, quoted []byte)) *socket {
+	s := &socket{UDPConn: c, batches: ipv4.NewPacketConn(c), refused: refused}
+	s.hearsErrors = s.listenForErrors()
+	return s
+}
 
 func (s *socket) WriteTo(p []byte, to net.Addr) (int, error) {
-	_, err := s.UDPConn.WriteTo(p, to)
-	return len(p), s.sent(to, nil, err)
+	for try := 1; ; try++ {
+		if _, err := s.UDPConn.WriteTo(p, to); !s.takeErrors(err) || try == sendTries {
+			return len(p), s.sent(to, nil, err)
+		}
+	}
 }
 
 func (s *socket) WriteMsgUDP(p, oob []byte, to *net.UDPAddr) (n, oobn int, err error) {
-	_, _, err = s.UDPConn.WriteMsgUDP(p, oob, to)
-	return len(p), len(oob), s.sent(to, oob, err)
+	for try := 1; ; try++ {
+		if _, _, err := s.UDPConn.WriteMsgUDP(p, oob, to); !s.takeErrors(err) || try == sendTries {
+			return len(p), len(oob), s.sent(to, oob, err)
+		}
+	}
 }
 
 // segmentOption is the level and the type of Linux's control message for GSO:
@@ -92,9 +111,14 @@ func (s *socket) ReadBatch(messages []ipv4.Message, flags int) (int, error) {
 func (s *socket) retriesRead(err error) bool {
 	// Any host can cause this one, so it must not pause. quic-go skips it.
 	const oversizedOnWindows = syscall.Errno(10040)
-	if !isOfSystem(err) || errors.Is(err, oversizedOnWindows) {
+	switch {
+	case err == nil, errors.Is(err, net.ErrClosed), errors.Is(err, os.ErrDeadlineExceeded), errors.Is(err, oversizedOnWindows):
 		return false
+	case s.takeErrors(err):
+		return true
 	}
+	// Not only system calls fail: after an ICMP error while the buffer for sends
+	// is full, package net calls the socket "not pollable" until its next event.
 	s.unread.Add(1)
 	time.Sleep(readPause)
 	return true

@@ -2,9 +2,11 @@ package quic
 
 import (
 	"context"
+	"errors"
 	"flag"
 	"log/slog"
 	"net"
+	"net/netip"
 	"os"
 	"os/exec"
 	"strconv"
@@ -85,5 +87,87 @@ func TestLossAtTheSender(t *testing.T) {
 		if len(n.Members()) != size || s.Changes[swim.EventFailed] != 0 || q.Unsent == 0 {
 			t.Error("want all members, no failure, and unsent packets")
 		}
+	}
+}
+
+// rationedPort closes a UDP port for one packet of a peer, as Linux's limit on
+// ICMP errors makes it look between hosts. A connected socket takes no packet of
+// another source, so the port stays taken meanwhile.
+func rationedPort(t *testing.T, from *Transport, addr string) {
+	local := must(net.ResolveUDPAddr("udp", addr))
+	port := must(net.DialUDP("udp", local, local))
+	must(from.socket.WriteTo([]byte{0}, local))
+	_ = port.Close()
+	silentSocket(t, addr)
+}
+
+func TestOneRefusalIsEnough(t *testing.T) {
+	t.Parallel()
+	for _, bind := range []string{"127.0.0.1:0", ":0"} {
+		a, b := listen(t, "a", at(bind)), listen(t, "b")
+		watch, _ := pipe(t, a, b)
+		kill(b)
+		port := silentSocket(t, b.Addr())
+		other := listen(t, "other")
+		write(t, other, "127.0.0.1:"+strconv.Itoa(int(addrPort(a.socket.LocalAddr()).Port())), "comes after the last packet")
+		read(t, a)
+		_ = port.Close()
+		rationedPort(t, a, b.Addr())
+		if err := readErr(watch); err != errPortClosed {
+			t.Fatalf("%s: Read: %v, want a closed port", bind, err)
+		}
+		a.mu.Lock()
+		a.retryRefused(netip.MustParseAddrPort(b.Addr()), nil) // a stall of the machine may outlast refusalHolds
+		a.mu.Unlock()
+		if _, err := dialStream(t, a, b.Addr()); !errors.Is(err, syscall.ECONNREFUSED) {
+			t.Errorf("%s: DialStream: %v, want a refusal", bind, err)
+		}
+	}
+}
+
+func TestRefusalDoesNotEndALivingConnection(t *testing.T) {
+	t.Parallel()
+	if !hunting() {
+		t.Skip("a stall of the machine looks like the silence of the peer")
+	}
+	a, b := listen(t, "a"), listen(t, "b")
+	pipe(t, a, b)
+	c := currentOf(a, b.Addr())
+	a.noteRefusal(c.addr, nil)
+	if <-time.After(stallFactor * leastPatience); c.hasEnded() {
+		t.Error("one rejected packet has ended the connection")
+	}
+}
+
+func TestRefusalDoesNotCostTheNextPacket(t *testing.T) {
+	t.Parallel()
+	closed := silentSocket(t, "127.0.0.1:0")
+	must(0, closed.Close())
+	refusals, receiver := 0, silentSocket(t, "127.0.0.1:0")
+	s := newSocket(silentSocket(t, "127.0.0.1:0"), func(netip.AddrPort, []byte) { refusals++ })
+	for range 10 {
+		must(s.WriteTo([]byte{0}, closed.LocalAddr()))
+		_, _, _ = s.WriteMsgUDP([]byte{0}, nil, receiver.LocalAddr().(*net.UDPAddr))
+		_ = receiver.SetDeadline(time.Now().Add(patience))
+		must(receiver.Read(make([]byte, 1)))
+	}
+	if refusals == 0 || s.unsent.Load() != 0 {
+		t.Errorf("%d refusals and %d unsent packets, want some and none", refusals, s.unsent.Load())
+	}
+}
+
+// Other systems depend on it.
+func TestKnockFindsAClosedPort(t *testing.T) {
+	t.Parallel()
+	closed := silentSocket(t, "127.0.0.1:0")
+	must(0, closed.Close())
+	addr := addrPort(closed.LocalAddr())
+	d := &dial{addr: addr, cancel: func(error) {}, done: make(chan struct{})}
+	deaf := &Transport{
+		socket: &socket{UDPConn: silentSocket(t, "127.0.0.1:0")}, closing: t.Context(),
+		dials: map[netip.AddrPort]*dial{addr: d}, failures: make(map[netip.AddrPort]failure),
+	}
+	if deaf.knock(addr); d.err != errRefused {
+		t.Errorf("the dial has the result %v, want a refusal", d.err)
 	}
 }

@@ -98,6 +98,8 @@ func (t *Transport) presumeAccepted(ctx context.Context, addr netip.AddrPort) {
 func (t *Transport) connTo(ctx context.Context, addr netip.AddrPort) (*conn, error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
+	began, maxAge := time.Now(), t.config.retryTime()
+	var stillRefused <-chan time.Time
 	for err := errReplaced; ctx.Err() == nil && !t.closed(); {
 		c := t.current(addr)
 		if c != nil {
@@ -108,11 +110,21 @@ func (t *Transport) connTo(ctx context.Context, addr netip.AddrPort) (*conn, err
 		if err != nil && err != errReplaced {
 			return nil, err
 		}
-		d := t.dial(addr, t.config.retryTime())
+		if stillRefused == nil && time.Since(t.lastRefusal(addr)) < refusalHolds {
+			// A new process gets a packet of the dial in that time.
+			maxAge, stillRefused = maxAge/4, time.After(maxAge/2)
+		}
+		d := t.dial(addr, maxAge)
 		t.mu.Unlock()
 		select {
 		case <-d.done:
-			err = d.err
+			if err = d.err; err == errRefused && d.began.Before(began) { // it may have been before a restart
+				err = errReplaced
+			}
+		case <-stillRefused:
+			if err = errRefused; t.Connecting(addr.String()) {
+				err = errReplaced
+			}
 		case <-ctx.Done():
 		}
 		t.mu.Lock()

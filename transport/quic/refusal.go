@@ -1,0 +1,106 @@
+package quic
+
+import (
+	"context"
+	"errors"
+	"net"
+	"net/netip"
+	"slices"
+	"syscall"
+	"time"
+)
+
+// A refusal is an ICMP "port unreachable". It tells an ended process from a paused
+// one. Linux sends one host six of them and then one a second, except on loopback,
+// and the retransmissions of QUIC use those up within 100 ms. So the first refusal
+// has to count, whichever packet has caused it, and it holds for a while.
+
+const (
+	// refusalHolds is the time after a refusal in which a dial without a
+	// response counts as refused too.
+	refusalHolds = 2 * time.Second
+	// redialPause is the minimum time from a refusal to the next handshake.
+	// Otherwise each packet to a closed port could cost one.
+	redialPause = 25 * time.Millisecond
+	// knockTries is the number of bytes that a knock sends. One may be lost, or
+	// arrive just before the port is closed.
+	knockTries = 3
+)
+
+// noteRefusal handles the refusal of a packet to an address. quoted is the
+// beginning of that packet, and may be empty.
+//
+// A dial ends at once. A connection ends only if it also stays silent, since a
+// firewall may reject single packets.
+func (t *Transport) noteRefusal(addr netip.AddrPort, quoted []byte) {
+	const longHeader = 0x80 // of the packets of a handshake
+	ofDial := len(quoted) == 0 || quoted[0]&longHeader != 0
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	now := time.Now()
+	if d := t.dials[addr]; ofDial && d != nil && !d.answered && now.After(d.began) {
+		// A new process may have the port by the time of the later packets.
+		newer := slices.DeleteFunc(slices.Clone(d.queue.packets), func(p packet) bool { return !p.at.After(d.began) })
+		d.queue.packets = d.queue.packets[:len(d.queue.packets)-len(newer)] // the rest counts as unsent
+		t.endDial(d, errRefused)
+		t.retryRefused(addr, newer)
+	}
+	for _, c := range t.conns[addr] {
+		if c.silence(now); c.since.IsZero() {
+			c.ping(now)
+		}
+		c.refused = true
+		c.schedule(now)
+	}
+}
+
+// retryRefused records a closed port, and gives packets to the next dial. The
+// caller holds t.mu.
+func (t *Transport) retryRefused(addr netip.AddrPort, packets []packet) {
+	t.noteFailure(addr, failure{at: time.Now(), refused: true, cheap: true})
+	for _, p := range packets {
+		t.post(addr, p)
+	}
+}
+
+// lastRefusal returns the time of the last refusal of an address that has made no
+// connection since, or the zero time. The caller holds t.mu.
+func (t *Transport) lastRefusal(addr netip.AddrPort) time.Time {
+	if f := t.failures[addr]; f.refused {
+		return f.at
+	}
+	return time.Time{}
+}
+
+// knock asks for a refusal where the socket reports none. It sends a byte that
+// QUIC ignores from a connected socket, which gets the errors on most systems.
+func (t *Transport) knock(addr netip.AddrPort) {
+	if t.socket.hearsErrors {
+		return
+	}
+	defer t.knocks.Add(-1)
+	if t.knocks.Add(1) > maxKnocks {
+		return
+	}
+	source := *t.socket.LocalAddr().(*net.UDPAddr)
+	source.Port = 0
+	socket, err := net.DialUDP("udp", &source, net.UDPAddrFromAddrPort(addr))
+	if err != nil {
+		return
+	}
+	defer socket.Close()
+	defer context.AfterFunc(t.closing, func() { _ = socket.Close() })()
+	b := []byte{0}
+	for range knockTries {
+		_ = socket.SetDeadline(time.Now().Add(time.Second / knockTries))
+		if _, err = socket.Write(b); !errors.Is(err, syscall.ECONNREFUSED) { // a failed send is a lost byte
+			_, err = socket.Read(b)
+		}
+		if !isTimeout(err) {
+			break
+		}
+	}
+	if errors.Is(err, syscall.ECONNREFUSED) {
+		t.noteRefusal(addr, nil)
+	}
+}

@@ -194,10 +194,7 @@ func TestHearsayDeparture(t *testing.T) {
 	if passed == 0 {
 		t.Errorf("the departure is not passed on: %+v", told)
 	}
-	for b.state("b") == wire.Suspect && b.now < time.Minute {
-		b.until(b.now + 100*time.Millisecond)
-		tell(b, "d")
-	}
+	b.keepWell(3 * time.Second)
 	b.want("b", wire.Left, 1)
 
 	b = start()

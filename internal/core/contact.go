@@ -1,7 +1,6 @@
 package core
 
 import (
-	"slices"
 	"time"
 
 	"github.com/swim-go/swim/internal/protocol"
@@ -45,10 +44,15 @@ func (r *recent) advance(e *env) {
 	}
 }
 
-// notePause makes all that has waited for this process old.
-func (r *recent) notePause(e *env, pause time.Duration) {
-	if pause >= recentPeriods*e.ProbeInterval {
-		r.seqs, r.streamsAt = [2]uint32{e.nextSeq(), e.seq}, e.now+e.ProbeTimeout
+// notePause makes all that has waited for this process old, if the pause was long.
+// Suspects may have returned meanwhile, so they get another last call.
+func (m *Machine) notePause(pause time.Duration) {
+	if pause < recentPeriods*m.ProbeInterval {
+		return
+	}
+	m.recent.seqs, m.recent.streamsAt = [2]uint32{m.nextSeq(), m.seq}, m.now+m.ProbeTimeout
+	for _, s := range m.suspicions.heap {
+		s.calls = lastCalls{}
 	}
 }
 
@@ -59,18 +63,35 @@ func (m *Machine) noteMessage(from Path, msg *wire.Message) {
 	m.table.setRefuses(sender, false)
 	m.table.setAwaited(sender, false)
 	m.in.direct = msg.Kind == protocol.Sync || msg.Kind == protocol.User
-	if m.in.answer = m.isAnswer(from, msg); m.in.answer && m.takesPart(msg) {
-		m.endIsolation()
+	if m.in.answer = m.isAnswer(from, msg); sender != wire.Self {
+		m.noteContact(sender)
+	} else if ref, live := m.table.findPeer(msg.Sender.Name); live && m.in.replaced && m.solitude.alone {
+		m.keepVerdict(ref) // its clock may be behind, and it waits for that verdict to take the name
 	}
 	if !m.hadContact && (m.in.answer || m.in.direct) {
 		m.noteFirstContact()
 	}
 	switch r := m.table.row(sender); {
 	case r.private == 0 || m.solitude.alone:
-	case m.in.answer && (r.private == wire.Failed || !m.rollCall.has(sender)): // otherwise it may be older than the call
+	case r.private != wire.Failed:
+		if m.in.answer && !m.rollCall.has(sender) { // otherwise it may be older than the call
+			m.show(sender, 0, protocol.Refuted)
+		}
+	case m.in.answer && r.state == wire.Alive: // a suspect may never refute, and would fail twice
 		m.show(sender, 0, protocol.Refuted)
-	case r.private == wire.Failed && msg.Kind == protocol.User: // users get no messages from a failed member
+	case msg.Kind == protocol.User: // users get no messages from a failed member
 		m.show(sender, wire.Suspect, protocol.ProbeFailed)
+	}
+}
+
+// noteContact records that the message in hand is from a live member, or has
+// just made its sender one. Others are no contact: a rejected process answers
+// too, and so does one that has taken over the address of a member.
+func (m *Machine) noteContact(ref wire.Ref) {
+	m.solitude.askedAt = 0
+	if m.in.answer {
+		m.contact = ref
+		m.endIsolation()
 	}
 }
 
@@ -83,17 +104,6 @@ func (m *Machine) noteFirstContact() {
 			m.askSoon(ref)
 		}
 	}
-}
-
-// takesPart reports whether the sender of a message is a member or joins. The
-// process that has taken over the address of a member answers too, and is no
-// contact.
-func (m *Machine) takesPart(msg *wire.Message) bool {
-	if !m.in.newcomer {
-		return true
-	}
-	_, known := m.table.find(msg.Sender.Name)
-	return known || slices.ContainsFunc(msg.Updates, func(u wire.Update) bool { return u.Name == msg.Sender.Name })
 }
 
 // isolate reports that no member answers this node. It cannot know whether the

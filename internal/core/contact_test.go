@@ -59,14 +59,16 @@ func TestProbeFromSolitudeFailsNoRow(t *testing.T) {
 	}
 }
 
-// This node may reach only one of many members, which has to be the second
-// accuser.
-func TestLastCallsReachTheMemberHeardLast(t *testing.T) {
+// This node may reach only one of many members, which has to give the
+// control.
+func TestLastCallsReachTheLastContact(t *testing.T) {
 	b := newBench(t, noProbes)
 	b.meet(append(numbered(60), "x", "witness", "near")...)
 	b.gossip("witness", claim("x", 1, wire.Alive, "witness"))
 	b.gossip("m0", claim("x", 1, wire.Suspect, "m0"))
-	requests := of(protocol.PingReq, plain(b.among("near", 20*time.Second)))
+	b.answer("near")
+	b.gossip("m1") // it is heard, but may not hear this node
+	requests := of(protocol.PingReq, plain(b.until(20*time.Second)))
 	for _, relay := range []string{"witness", "near"} {
 		if !slices.ContainsFunc(requests, func(p core.Packet) bool { return p.To == addr(relay) }) {
 			t.Errorf("no last call asks %s: %v", relay, describe(requests))

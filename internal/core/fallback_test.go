@@ -2,7 +2,6 @@ package core_test
 
 import (
 	"fmt"
-	"slices"
 	"testing"
 	"time"
 
@@ -308,34 +307,6 @@ func TestCrowdedStreamsRaiseNoSuspicion(t *testing.T) {
 			t.Errorf("packets blocked: %v, and %d suspicions", blocked, raised)
 		}
 	}
-}
-
-// The same holds for the last call to a suspect, which it could refute.
-func TestCrowdedLastCall(t *testing.T) {
-	b := newBench(t)
-	b.meet("x", "y", "z")
-	b.ackStream()
-	b.ackStream()
-	name := b.suspectByProbe()
-	others := slices.DeleteFunc([]string{"x", "y", "z"}, func(other string) bool { return other == name })
-	ping := func(updates ...wire.Update) {
-		path := core.Path{Addr: addr(others[0]), Stream: true}
-		b.receiveFrom(path, others[0], wire.Message{Kind: protocol.Ping, Seq: 1, Target: "self", Updates: updates})
-	}
-	ping(claim(name, 0, wire.Suspect, others[0]))
-	for end := b.now + 3*time.Second; b.now < end; ping() {
-		for _, p := range b.until(b.m.Deadline()) {
-			if p.Stream && p.Msg.Target == name {
-				b.m.Unsent(b.now, p.Msg.Seq, core.Crowded)
-			}
-		}
-	}
-	b.want(name, wire.Suspect, 0)
-	for range 10 {
-		b.until(b.now + time.Second)
-		ping()
-	}
-	b.want(name, wire.Failed, 0)
 }
 
 // Where packets and streams go the same way, a ping over a stream says nothing new

@@ -265,14 +265,34 @@ func (b *bench) tickByTick(end time.Duration, f func()) {
 	b.until(end)
 }
 
-// among advances the time while another member sends a packet every 100 ms.
+// among advances the time while another member sends a packet every 100 ms, and
+// is the relay of all last calls.
 func (b *bench) among(other string, end time.Duration) (all []sent) {
 	b.t.Helper()
 	for b.now < end {
-		all = append(all, b.until(min(b.now+100*time.Millisecond, end))...)
-		b.gossip(other)
+		step := b.until(min(b.now+100*time.Millisecond, end))
+		all = append(all, step...)
+		b.control(other, step)
 	}
 	return append(all, b.until(end)...)
+}
+
+// control passes a packet from a member, and its nack for each last call.
+func (b *bench) control(relay string, all []sent) {
+	b.t.Helper()
+	b.gossip(relay)
+	b.nackSuspects(relay, all)
+}
+
+// nackSuspects passes the nack of a relay for each request to ping a suspect.
+func (b *bench) nackSuspects(relay string, all []sent) {
+	b.t.Helper()
+	for _, p := range of(protocol.PingReq, plain(all)) {
+		if p.Msg.Target != relay && b.state(p.Msg.Target) == wire.Suspect {
+			nack := wire.Message{Kind: protocol.Nack, Seq: p.Msg.Seq, Target: p.Msg.Target}
+			b.receiveFrom(core.Path{Addr: addr(relay), Identity: relay}, relay, nack)
+		}
+	}
 }
 
 // next advances the time until a packet of that kind is sent, for at most an

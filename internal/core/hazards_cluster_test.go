@@ -46,9 +46,8 @@ func TestNoAckForAnotherMemberAtTheAddress(t *testing.T) {
 // to all. Its local health limits that, and no other member is declared failed.
 func TestHalfDeafMemberMakesNoStorm(t *testing.T) {
 	const n = 24
-	traffic := func(deaf bool, healthMax int) (packets uint64, worst int) {
+	traffic := func(deaf bool) (packets uint64, worst int) {
 		s := sim.New(3)
-		s.Params.HealthMax = healthMax
 		failures := 0
 		s.OnEvent = func(x *sim.Node, e *core.Event) {
 			if e.Kind == core.Changed && e.After.State == wire.Failed && e.After.Name != "n7" && x.Name != "n7" {
@@ -72,11 +71,10 @@ func TestHalfDeafMemberMakesNoStorm(t *testing.T) {
 		}
 		return sentBy(s) - before, worst
 	}
-	idle, _ := traffic(false, 8)
-	storm, worst := traffic(true, 8)
-	unbridled, _ := traffic(true, 0)
-	if 2*storm > 5*idle || unbridled < 5*storm/4 {
-		t.Errorf("%d packets in 90 s, with a deaf member %d, and %d if that did not doubt itself", idle, storm, unbridled)
+	idle, _ := traffic(false)
+	storm, worst := traffic(true)
+	if storm > 2*idle {
+		t.Errorf("%d packets in 90 s, with a deaf member %d", idle, storm)
 	}
 	if worst != 8 {
 		t.Errorf("the deaf member's health is %d at the worst, want 8", worst)

@@ -192,10 +192,10 @@ func TestFailureInListOnlySuspects(t *testing.T) {
 // timer declares a member failed that has returned.
 func TestSuspicionEndsWithItsIncarnation(t *testing.T) {
 	// With n = 9 and K = 0 the suspicion takes 12·200 ms·(log2 9 + 5) =
-	// 19.6 s, and one gossip interval and up to 0.4 s more, because c is
+	// 19.6 s, and 0.7 to 1.1 s more, because c is
 	// the accuser.
 	const (
-		least, most = 19800 * time.Millisecond, 20300 * time.Millisecond
+		least, most = 20300 * time.Millisecond, 20800 * time.Millisecond
 		later       = 15 * time.Second
 	)
 	for what, test := range map[string]struct {
@@ -252,27 +252,6 @@ func TestProbeOfChangedTargetIsVoid(t *testing.T) {
 		if what == "restarted" && b.m.Health() != 0 {
 			t.Errorf("%s: doubts itself", what)
 		}
-	}
-}
-
-// Hazard: the suspicion comes before the relays could respond. Here it waits
-// for them, even if this process was paused and both steps are due at once.
-func TestSuspicionWaitsForTheRelays(t *testing.T) {
-	b := newBench(t)
-	b.meet("b", "c", "d")
-	ping := b.next(protocol.Ping)
-	b.now = ping.at + 30*time.Second
-	b.m.Tick(b.now)
-	b.collect()
-	if len(of(protocol.PingReq, b.packets)) < 2 || b.state("b") != wire.Alive {
-		t.Fatalf("after a stall: %v, and b is %v", describe(b.packets), b.state("b"))
-	}
-	b.until(b.now + 499*time.Millisecond)
-	b.want("b", wire.Alive, 0)
-	b.receive("d", wire.Message{Kind: protocol.Ack, Seq: ping.Msg.Seq, Target: "b"})
-	b.until(b.now + 400*time.Millisecond)
-	if b.m.Stats().ProbesAcked != 1 || b.state("b") != wire.Alive {
-		t.Errorf("b is %v; %+v", b.state("b"), b.m.Stats())
 	}
 }
 

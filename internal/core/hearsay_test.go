@@ -24,14 +24,7 @@ func TestHearsayAfterTable(t *testing.T) {
 	// c knows from another member that b has left, and sends its list.
 	hear("c", wire.Message{Kind: protocol.SyncReply, Seq: 1, Updates: []wire.Update{claim("b", 1, wire.Suspect, "")}})
 	hear("d", wire.Message{Kind: protocol.Gossip, Updates: []wire.Update{claim("b", 1, wire.Left, "")}})
-	for end := b.now + 10*time.Minute; b.now < end; {
-		b.until(b.now + 100*time.Millisecond)
-		hear("d", wire.Message{Kind: protocol.Gossip})
-		for _, p := range of(protocol.PingReq, b.packets) {
-			hear(p.To[len("at "):], wire.Message{Kind: protocol.Nack, Seq: p.Msg.Seq, Target: "b", Updates: []wire.Update{claim("b", 1, wire.Left, "")}})
-		}
-		hear("c", wire.Message{Kind: protocol.Gossip, Updates: []wire.Update{claim("b", 1, wire.Left, "")}})
-	}
+	b.keepWell(3 * time.Second) // less than an unconfirmed suspicion
 	b.want("b", wire.Left, 1)
 }
 

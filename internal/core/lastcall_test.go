@@ -37,20 +37,21 @@ func (b *bench) fails(name, other string) (time.Duration, []sent) {
 		if b.now > end {
 			b.t.Fatalf("%s is held for %v after an hour", name, b.state(name))
 		}
-		all = append(all, b.until(max(b.now, min(b.m.Deadline(), b.now+100*time.Millisecond)))...)
-		b.gossip(other)
+		step := b.until(max(b.now, min(b.m.Deadline(), b.now+100*time.Millisecond)))
+		all = append(all, step...)
+		b.control(other, step)
 	}
 	return b.now, all
 }
 
-// Before a member fails, it gets the suspicion again, and an accuser requests a
-// ping from one relay. Both happen once, ProbeTimeout before the end.
+// Before a member fails, it gets the suspicion again, and one relay is
+// requested to ping it. Both happen once, ProbeTimeout before the end.
 func TestLastCallComesBeforeTheVerdict(t *testing.T) {
-	t.Run("accuser", func(t *testing.T) { lastCall(t, "self", 1) })
-	t.Run("hearsay", func(t *testing.T) { lastCall(t, "d", 0) })
+	t.Run("accuser", func(t *testing.T) { lastCall(t, "self") })
+	t.Run("hearsay", func(t *testing.T) { lastCall(t, "d") })
 }
 
-func lastCall(t *testing.T, second string, relays int) {
+func lastCall(t *testing.T, second string) {
 	b := newBench(t)
 	b.meet("b", "c", "d", "e")
 	if second == "self" {
@@ -81,8 +82,8 @@ func lastCall(t *testing.T, second string, relays int) {
 			asked++
 		}
 	}
-	if told != 1 || asked != relays {
-		t.Errorf("the suspect is told %d times, %d relays are asked, want 1 and %d, in %v", told, asked, relays, describe(plain(all)))
+	if told != 1 || asked != 1 {
+		t.Errorf("the suspect is told %d times, %d relays are asked, want 1 and 1, in %v", told, asked, describe(plain(all)))
 	}
 }
 
@@ -123,10 +124,11 @@ func TestLateConfirmationLeavesTheLastCall(t *testing.T) {
 	b.gossip("g", claim("b", 3, wire.Suspect, "e"))
 	call := b.now
 	b.news.Forget("b")
-	b.until(call)
+	first := b.until(call)
 	if told := about("b", of(protocol.Gossip, b.packets)); len(told) != 1 {
 		t.Errorf("no last call, but %v", describe(b.packets))
 	}
+	b.control("d", first)
 	b.until(call + 200*time.Millisecond)
 	b.gossip("g", claim("b", 3, wire.Suspect, "f"))
 	if at, _ := b.fails("b", "d"); at != call+500*time.Millisecond {
@@ -160,8 +162,8 @@ func TestHearsayWaitsLonger(t *testing.T) {
 		b.gossip("c", claim("b", 0, wire.Suspect, "c"))
 		at, _ := b.fails("b", "d")
 		waits[at] = true
-		// a gossip interval, and up to a quarter of the time
-		if at < least+200*time.Millisecond || at > least+200*time.Millisecond+(least+time.Millisecond)/4 {
+		// a last call, a gossip interval, and up to a quarter of the time
+		if at < least+700*time.Millisecond || at > least+700*time.Millisecond+(least+time.Millisecond)/4 {
 			t.Errorf("seed %d: after hearsay %v", seed, at)
 		}
 	}
@@ -171,11 +173,11 @@ func TestHearsayWaitsLonger(t *testing.T) {
 }
 
 // One more independent accuser is enough (K = 1). A sync contains none, and the
-// second one is not gossiped.
+// second one is not gossiped. A single accuser waits for two more controls.
 func TestOneConfirmationIsEnough(t *testing.T) {
 	const least = 4 * 1634 * time.Millisecond // 4·200 ms·(log2 9 + 5)
-	const patience = 200*time.Millisecond + 1634*time.Millisecond/4
-	for accusers, want := range map[string]time.Duration{"": 0, "c": 0, "d": least, "de": least} {
+	const patience = 700*time.Millisecond + 1634*time.Millisecond/4
+	for accusers, want := range map[string]time.Duration{"": 3*least + time.Second, "c": 3*least + time.Second, "d": least, "de": least} {
 		b := suspectingWith(t, noProbes, func(c *core.Config) { c.SuspicionMult = 4 })
 		b.news.Forget("b")
 		for _, a := range accusers {
@@ -191,12 +193,7 @@ func TestOneConfirmationIsEnough(t *testing.T) {
 		if told["d"] != (want == least) || told["e"] {
 			t.Errorf("accused by %q, told of %v", accusers, told)
 		}
-		if want == 0 {
-			b.among("g", 10*time.Minute)
-			b.want("b", wire.Suspect, 3)
-			continue
-		}
-		if at, _ := b.fails("b", "g"); at < want+200*time.Millisecond || at > want+patience+20*time.Millisecond {
+		if at, _ := b.fails("b", "g"); at < want+700*time.Millisecond || at > want+patience+20*time.Millisecond {
 			t.Errorf("accused by %q: failed after %v, want %v", accusers, at, want)
 		}
 	}

@@ -160,8 +160,7 @@ func TestLifeguardHealthStretchesProbes(t *testing.T) {
 // Lifeguard IV-B: the suspicion lasts max(Min, Max -
 // (Max-Min)·log(C+1)/log(K+1)). With K = 3, nine members and β = 6, Min is
 // 1.634 s, and c, d, e and f are accusers. This node has only heard of the
-// suspicion, so it waits up to 0.61 s longer, and up to a second more for a
-// packet after the last call.
+// suspicion, so it waits 0.7 to 1.11 s longer.
 func TestLifeguardConfirmationsShorten(t *testing.T) {
 	const least = 1634 * time.Millisecond
 	for c, want := range map[int]time.Duration{1: least * 7 / 2, 2: least * 2038 / 1000, 3: least} {
@@ -169,8 +168,8 @@ func TestLifeguardConfirmationsShorten(t *testing.T) {
 		for _, accuser := range []string{"d", "e", "f"}[:c] {
 			b.gossip("g", claim("b", 3, wire.Suspect, accuser))
 		}
-		if got := b.failedAfter("b"); got < want+200*time.Millisecond || got > want+1620*time.Millisecond {
-			t.Errorf("with %d confirmations the suspicion lasts %v, want 0.2 to 1.62 s more than %v", c, got, want)
+		if got := b.failedAfter("b"); got < want+700*time.Millisecond || got > want+1110*time.Millisecond {
+			t.Errorf("with %d confirmations the suspicion lasts %v, want 0.7 to 1.11 s more than %v", c, got, want)
 		}
 	}
 }
@@ -179,10 +178,10 @@ func TestLifeguardConfirmationsShorten(t *testing.T) {
 // soon as the suspect has had its last chance.
 func TestLifeguardLateConfirmationFiresAtOnce(t *testing.T) {
 	b := suspecting(t)
-	b.calmly(func() bool { return b.now >= 20*time.Second })
+	b.keepWell(8 * time.Second)
 	b.want("b", wire.Suspect, 3)
 	b.gossip("g", claim("b", 3, wire.Suspect, "d"))
-	b.until(b.now + 500*time.Millisecond)
+	b.keepWell(500 * time.Millisecond)
 	b.want("b", wire.Failed, 3)
 }
 
@@ -209,9 +208,8 @@ func TestLifeguardIndependent(t *testing.T) {
 		b := suspecting(t)
 		do(b)
 		do(b)
-		b.calmly(func() bool { return b.now >= time.Minute })
-		if got := b.state("b"); got != wire.Suspect {
-			t.Errorf("%s: b is %v, as if confirmed", what, got)
+		if got := b.failedAfter("b"); got < 6*1634*time.Millisecond {
+			t.Errorf("%s: b fails after %v, as if confirmed", what, got)
 		}
 	}
 	b := suspecting(t)
@@ -319,11 +317,14 @@ func (b *bench) failedAfter(name string) time.Duration {
 	return b.now
 }
 
-// calmly acks all probes until done, for at most an hour.
+// calmly acks all probes until done, for at most an hour. No last call reaches
+// its suspect.
 func (b *bench) calmly(done func() bool) {
 	b.t.Helper()
 	for end := b.now + time.Hour; !done() && b.now < end; {
-		for _, s := range b.until(b.m.Deadline()) {
+		step := b.until(b.m.Deadline())
+		b.nackSuspects("d", step)
+		for _, s := range step {
 			if s.Msg.Kind != protocol.Ping || s.Stream {
 				continue
 			}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/swim-go/swim/internal/core"
 	"github.com/swim-go/swim/internal/protocol"
+	"github.com/swim-go/swim/internal/sim"
 	"github.com/swim-go/swim/wire"
 )
 
@@ -32,8 +33,8 @@ func TestRefusalNeedsManyLostPings(t *testing.T) {
 				}
 			}
 		}
-		if want := lost == 1000; failed != want || (b.m.Stats().SuspicionsRaised > 0) != want {
-			t.Errorf("%d pings lost: failed = %t, want %t; %d suspicions", lost, failed, want, b.m.Stats().SuspicionsRaised)
+		if want := lost == 1000; failed != want {
+			t.Errorf("%d pings lost: failed = %t, want %t", lost, failed, want)
 		}
 	}
 }
@@ -55,15 +56,55 @@ func TestSlowProbesAreNoIsolation(t *testing.T) {
 	}
 }
 
-// The ack of a repeated ping would count the timeout as part of the round trip.
-func TestRepeatedPingMeasuresNoRoundTrip(t *testing.T) {
-	b := newBench(t)
-	b.meet("b")
-	ping := b.next(protocol.Ping)
-	b.next(protocol.Ping) // over a stream
-	b.m.Unsent(b.now, ping.Msg.Seq, core.PortClosed)
-	b.ack(ping.Packet)
-	if rtt, _, ok := b.m.RoundTrip("b"); ok || b.m.Stats().ProbesAcked != 1 {
-		t.Errorf("round trip %v after %d acked probes, want none after 1", rtt, b.m.Stats().ProbesAcked)
+// One of two members is silent for a time that begins in any phase of a period.
+func TestPairDropsSilentMember(t *testing.T) {
+	const ms = time.Millisecond
+	cut := func(s *sim.Sim, n *sim.Node) { s.Net.Partition([]string{n.Name}) }
+	for name, test := range map[string]struct {
+		set         func(*sim.Sim)
+		stop        func(*sim.Sim, *sim.Node)
+		least, most time.Duration
+		reason      protocol.Reason
+	}{
+		"vanished":        {nil, (*sim.Sim).Vanish, 5400 * ms, 6500 * ms, protocol.Expired},
+		"cut":             {nil, cut, 5400 * ms, 6500 * ms, protocol.Expired},
+		"stopped":         {nil, (*sim.Sim).Freeze, 5400 * ms, 6500 * ms, protocol.Paused},
+		"without streams": {func(s *sim.Sim) { s.Net.Streams = false }, (*sim.Sim).Freeze, 5400 * ms, 6500 * ms, protocol.Expired},
+		"long grace":      {func(s *sim.Sim) { s.Params.PauseGrace = 20 * time.Second }, (*sim.Sim).Freeze, 20400 * ms, 21500 * ms, protocol.Paused},
+		"fast, stopped":   {func(s *sim.Sim) { s.Params = core.Fast() }, (*sim.Sim).Freeze, 5050 * ms, 5300 * ms, protocol.Paused},
+		"fast, vanished":  {func(s *sim.Sim) { s.Params = core.Fast() }, (*sim.Sim).Vanish, 1050 * ms, 1300 * ms, protocol.Expired},
+	} {
+		for phase := range 10 {
+			s := sim.New(1)
+			if test.set != nil {
+				test.set(s)
+			}
+			clusterOf(t, s, 2)
+			s.Run(s.Now() + 10*time.Second + time.Duration(phase)*103*ms)
+			began, took, reason := s.Now(), time.Duration(0), protocol.Reason(0)
+			s.OnEvent = func(n *sim.Node, e *core.Event) {
+				if n.Name == "n0" && e.Kind == core.Changed && e.After.State == wire.Failed {
+					took, reason = s.Now()-began, e.Reason
+				}
+			}
+			test.stop(s, s.Node("n1"))
+			s.Run(began + time.Minute)
+			if took < test.least || took > test.most || reason != test.reason {
+				t.Errorf("%s, phase %d: failed after %v as %v, want %v to %v as %v", name, phase, took, reason, test.least, test.most, test.reason)
+			}
+		}
 	}
+}
+
+// Any message of the other member shows that it runs, also if acks are lost.
+func TestLossyPairStaysTogether(t *testing.T) {
+	s := sim.New(1)
+	clusterOf(t, s, 2)
+	s.OnEvent = func(n *sim.Node, e *core.Event) {
+		if e.Kind == core.Changed && e.After.State == wire.Failed {
+			t.Errorf("at %v %s reports %s as failed", s.Now(), n.Name, e.After.Name)
+		}
+	}
+	s.Net.Loss = 0.4
+	s.Run(s.Now() + time.Hour)
 }

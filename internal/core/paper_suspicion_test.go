@@ -40,9 +40,8 @@ func TestPaper42SuspicionExpires(t *testing.T) {
 	b := newBench(t, func(c *core.Config) { c.Confirmations, c.ReconnectInterval = 0, 0 })
 	b.meet("b", "c", "d")
 	b.gossip("c", claim("b", 3, wire.Suspect, "c"))
-	// 200 ms·(log2 4 + 5), 0.2 to 0.55 s because c is the accuser, and up
-	// to a second for a packet after the last call.
-	if got := b.failedAfter("b"); got < 1600*time.Millisecond || got > 2950*time.Millisecond {
+	// 200 ms·(log2 4 + 5), and 0.7 to 1.05 s because c is the accuser.
+	if got := b.failedAfter("b"); got < 2100*time.Millisecond || got > 2450*time.Millisecond {
 		t.Errorf("failed after %v", got)
 	}
 	b.want("b", wire.Failed, 3)

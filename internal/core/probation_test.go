@@ -18,13 +18,15 @@ func (b *bench) judged(by string) {
 	b.gossip(by, claim("self", b.m.Local().Incarnation, wire.Failed, by))
 }
 
-// keepWell advances the time and acks all pings.
+// keepWell advances the time and acks all pings. No last call reaches its suspect.
 func (b *bench) keepWell(d time.Duration) {
 	b.t.Helper()
 	for end := b.now + d; b.now < end; {
 		for _, s := range b.until(min(b.now+50*time.Millisecond, end)) {
 			if s.Msg.Kind == protocol.Ping {
 				b.ack(s.Packet)
+			} else if s.Msg.Kind == protocol.PingReq {
+				b.nackSuspects(s.To[len("at "):], []sent{s})
 			}
 		}
 	}

@@ -262,7 +262,7 @@ func (m *Machine) ackCall(msg *wire.Message) bool {
 		return false
 	}
 	if msg.Sender.Name != name {
-		m.noteWitness(ref, msg.Sender.Name)
+		m.noteRelay(ref)
 	}
 	if c.calls[i].sampled {
 		c.sample.answered++

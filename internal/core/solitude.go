@@ -19,6 +19,9 @@ import (
 type solitude struct {
 	alone bool
 	since time.Duration
+	// askedAt is the time of the first ping since the last message from a member,
+	// or 0.
+	askedAt time.Duration
 }
 
 // keepVerdict makes the private verdict about a member that of its row, since the member
@@ -41,7 +44,7 @@ func (m *Machine) startSolitude() {
 	if !alone {
 		return
 	}
-	m.solitude = solitude{alone: true, since: m.now}
+	m.solitude.alone, m.solitude.since = true, m.now
 	for ref := range m.table.refs() {
 		if m.table.peer(ref) {
 			m.show(ref, wire.Failed, reason)

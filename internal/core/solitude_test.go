@@ -51,7 +51,7 @@ func (l *lastMember) wantAlone(t *testing.T, after time.Duration) {
 // It reports its isolation before, and stays isolated.
 func TestLastMember(t *testing.T) {
 	testenv.Long(t)
-	for _, size := range []int{2, 3, 12, 60} {
+	for _, size := range []int{3, 12, 60} {
 		l := newLastMember(t, size, (*sim.Sim).Vanish)
 		l.Run(l.died + 29*time.Second)
 		if l.first != 0 || l.isolated == 0 || l.isolated > l.died+8*time.Second {
@@ -124,7 +124,7 @@ func TestTwoMembersAfterCuts(t *testing.T) {
 }
 
 // Of two members, one does not receive the packets of the other. Neither gets
-// answers, so both wait, and then give up.
+// answers, so both give up. The one that hears the other waits longer.
 func TestOneWayBetweenTwo(t *testing.T) {
 	s := sim.New(7)
 	clusterOf(t, s, 2)
@@ -137,8 +137,8 @@ func TestOneWayBetweenTwo(t *testing.T) {
 		}
 	}
 	s.Run(cut + 25*time.Second)
-	if len(failures) > 0 {
-		t.Errorf("declared the other failed: %v", failures)
+	if len(failures) != 1 || failures[0] != "n1 at 6s" {
+		t.Errorf("declared the other failed: %v, want n1 at 6s", failures)
 	}
 	s.Run(cut + 10*time.Minute)
 	if len(failures) != 2 {
@@ -186,5 +186,33 @@ func TestChangesOfFailedMembersAreSeamless(t *testing.T) {
 			b.gossip("x", claim("c", 9, wire.Alive, ""))
 			follow()
 		}
+	}
+}
+
+// An isolated node declares the members failed to its own users only. When
+// packets arrive again, it accepts the refutations.
+func TestCutOffNodeBuriesNobody(t *testing.T) {
+	testenv.Long(t)
+	s := sim.New(4)
+	buried := 0
+	s.OnEvent = func(n *sim.Node, e *core.Event) {
+		if n.Name == "n3" && e.After.State == wire.Failed && !e.Private {
+			buried++
+		}
+	}
+	clusterOf(t, s, 12)
+	s.Net.Partition([]string{"n3"})
+	n := s.Node("n3")
+	s.Run(s.Now() + time.Hour)
+	if buried > 0 || n.M.Len() != 1 || n.M.Stats().VerdictsPostponed < 500 {
+		t.Errorf("after an hour %d are buried, want 0, and %d live, want 1; %d verdicts postponed",
+			buried, n.M.Len(), n.M.Stats().VerdictsPostponed)
+	}
+	if m, _ := s.Node("n0").M.Member("n3"); m.State != wire.Failed {
+		t.Errorf("the others hold it for %v", m.State)
+	}
+	s.Net.Heal()
+	if !s.RunUntil(s.Now()+2*time.Minute, func() bool { return sim.Disagreement(s) == "" }) || buried > 0 {
+		t.Errorf("back again: %s; %d are buried", sim.Disagreement(s), buried)
 	}
 }

@@ -75,15 +75,3 @@ func (m *Machine) sparingGrace() time.Duration {
 	}
 	return m.ProbeInterval
 }
-
-// callSparingly sends the messages of a last call. In place of a relay, which
-// would ping the suspect too, any member shows that packets arrive here.
-func (m *Machine) callSparingly(s *suspicion, first bool) {
-	for _, ref := range m.pickRelays(1, s.ref) {
-		m.gossip.piggyback(m.newPing(ref, m.nextSeq(), m.blocksPackets(ref)))
-	}
-	if first {
-		s.callSeq = m.nextSeq()
-		m.newPing(s.ref, s.callSeq, m.blocksPackets(s.ref))
-	}
-}

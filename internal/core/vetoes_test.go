@@ -21,19 +21,14 @@ func connectingTo(name string, on bool) func(*core.Config) {
 }
 
 // relayConfirms makes this node the relay for a suspect that does not respond,
-// and reports whether it becomes an accuser. If hears is set, a packet from
-// another member arrives meanwhile.
-func (b *bench) relayConfirms(hears bool) bool {
+// and reports whether it becomes an accuser.
+func (b *bench) relayConfirms() bool {
 	b.t.Helper()
 	b.meet("asker", "other", "target")
 	b.gossip("asker", claim("target", 0, wire.Suspect, "asker"))
 	b.receive("asker", wire.Message{Kind: protocol.PingReq, Seq: 7, Target: "target"})
-	all := b.until(100 * time.Millisecond)
-	if hears {
-		b.gossip("other")
-	}
 	// After the nack, and before a probe of this node can fail.
-	packets := plain(append(all, b.until(900*time.Millisecond)...))
+	packets := plain(b.until(900 * time.Millisecond))
 	if len(of(protocol.Nack, packets)) != 1 {
 		b.t.Fatalf("want one nack in %v", describe(packets))
 	}
@@ -43,42 +38,39 @@ func (b *bench) relayConfirms(hears bool) bool {
 // The target cannot respond to a ping that still waits for its connection.
 func TestRelayDoesNotConfirmWhileConnecting(t *testing.T) {
 	for _, connecting := range []bool{false, true} {
-		if got := newBench(t, connectingTo("target", connecting)).relayConfirms(true); got == connecting {
+		if got := newBench(t, connectingTo("target", connecting)).relayConfirms(); got == connecting {
 			t.Errorf("connecting = %t: the relay confirms = %t", connecting, got)
 		}
 	}
 }
 
-// A relay that receives nothing may have missed the ack.
-func TestRelayDoesNotConfirmWithoutPackets(t *testing.T) {
-	for _, hears := range []bool{true, false} {
-		if got := newBench(t).relayConfirms(hears); got != hears {
-			t.Errorf("a packet arrives = %t: the relay confirms = %t", hears, got)
+// A suspect cannot refute while packets to it wait for a connection that its host
+// has accepted. That counts as a pause.
+func TestVerdictWaitsWhileConnecting(t *testing.T) {
+	for _, connecting := range []bool{false, true} {
+		b := newBench(t, connectingTo("target", connecting))
+		b.meet("target", "first", "second")
+		for b.state("target") != wire.Suspect {
+			b.answer("first")
+			b.until(b.now + 100*time.Millisecond)
+		}
+		b.gossip("first", claim("target", 0, wire.Suspect, "first"))
+		began := b.now
+		if at, _ := b.fails("target", "first"); at-began > 4*time.Second != connecting {
+			t.Errorf("connecting = %t: the suspicion lasts %v", connecting, at-began)
 		}
 	}
 }
 
-// A suspect cannot refute a last call that still waits for its connection. The
-// delay has a limit, since a frozen process never completes one.
-func TestVerdictWaitsWhileConnecting(t *testing.T) {
-	failsAt := func(connecting bool) time.Duration {
-		b := newBench(t, connectingTo("target", connecting))
-		b.meet("first", "second", "target")
-		b.gossip("first", claim("target", 0, wire.Suspect, "first"))
-		b.gossip("second", claim("target", 0, wire.Suspect, "second"))
-		for b.state("target") == wire.Suspect && b.now < time.Minute {
-			for _, p := range of(protocol.Ping, plain(b.among("first", b.now+100*time.Millisecond))) {
-				if p.Msg.Target != "target" {
-					b.ack(p)
-				}
-			}
-		}
-		b.want("target", wire.Failed, 0)
-		return b.now
-	}
-	usual, delayed := failsAt(false), failsAt(true)
-	if want := usual + 8*core.LAN().ProbeTimeout; (delayed - want).Abs() > 200*time.Millisecond {
-		t.Errorf("the suspect fails at %v, and at %v while connecting; want %v, after 8 more last calls", usual, delayed, want)
+// A transport that never takes a packet again does not keep dead members listed.
+func TestSolitudeComesWhileBlocked(t *testing.T) {
+	b := newBench(t)
+	b.meet("a", "b", "c")
+	b.m.SetBlocked(true)
+	b.until(299 * time.Second)
+	before := b.m.Len()
+	if b.until(302 * time.Second); before != 4 || b.m.Len() != 1 {
+		t.Errorf("%d live members just before 5 minutes and %d after, want 4 and 1", before, b.m.Len())
 	}
 }
 

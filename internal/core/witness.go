@@ -1,39 +1,59 @@
 package core
 
-import "github.com/swim-go/swim/wire"
+import (
+	"slices"
 
-// Some members may reach an address that others do not, for example those on the
-// same host. The others need a relay that does, and most random ones may not. So
-// each member remembers a witness for such a member: a relay that has reached it,
-// or the one that the member itself names in its last refutation. It is among the
-// relays of each probe until the member responds to a direct ping.
+	"github.com/swim-go/swim/wire"
+)
 
-// witnesses has a witness by the member that it reaches.
-type witnesses map[wire.Ref]wire.Ref
+// witnesses are the relays that are more likely than random ones to reach a
+// member. Some members may reach an address that others do not, for example
+// those on the same host. And after a cut, one member may reach both sides.
+type witnesses struct {
+	// of has a relay that has reached a member, or the one that the member names
+	// in its last refutation. It stays until the member responds to a direct ping.
+	of map[wire.Ref]wire.Ref
+	// bridge is the last relay that has reached any member. The witness in a
+	// refutation may be beyond the cut itself.
+	bridge wire.Ref
+}
 
 func (m *Machine) noteWitness(of wire.Ref, name string) {
-	if by, ok := m.table.find(name); ok && by != of && m.table.peer(by) {
-		if m.witnesses == nil {
-			m.witnesses = make(witnesses)
+	if by, ok := m.table.findPeer(name); ok && by != of {
+		if m.witnesses.of == nil {
+			m.witnesses.of = make(map[wire.Ref]wire.Ref)
 		}
-		m.witnesses[of] = by
+		m.witnesses.of[of] = by
 	}
 }
 
-// pickRelays returns up to n members to reach another one through, its witness first.
-// The result is valid until the next call of pick.
+// noteRelay records that the sender of the message in hand has reached a member.
+func (m *Machine) noteRelay(to wire.Ref) {
+	m.noteWitness(to, m.in.sender)
+	m.witnesses.bridge = m.in.from
+}
+
+// pickRelays returns up to n members to reach another one through, the witnesses
+// first. The result is valid until the next call of pick.
 func (m *Machine) pickRelays(n int, to wire.Ref) []wire.Ref {
 	relays := m.pickHeard(n, wire.ForRelay, to)
-	witness, ok := m.witnesses[to]
-	if !ok || len(relays) == 0 || !m.table.peer(witness) || witness == to || m.spares(witness) {
-		return relays
+	if bridge := m.witnesses.bridge; m.table.row(bridge).present() == 1 {
+		m.preferRelay(relays, bridge, to)
 	}
-	for i, ref := range relays {
-		if ref == witness {
-			relays[0], relays[i] = relays[i], relays[0]
-			return relays
-		}
-	}
-	relays[0] = witness
+	m.preferRelay(relays, m.witnesses.of[to], to)
 	return relays
+}
+
+// preferRelay puts a member before the other relays. If it was none of them, the
+// last one is dropped.
+func (m *Machine) preferRelay(relays []wire.Ref, relay, to wire.Ref) {
+	if len(relays) == 0 || relay == to || !m.table.peer(relay) || m.spares(relay) {
+		return
+	}
+	i := slices.Index(relays, relay)
+	if i < 0 {
+		i = len(relays) - 1
+	}
+	copy(relays[1:], relays[:i])
+	relays[0] = relay
 }

@@ -24,7 +24,6 @@ func TestRelayTestifies(t *testing.T) {
 		{"accused already", nil, 100 * time.Millisecond, true},
 		{"too long ago", nil, 2001 * time.Millisecond, false},
 		{"answered", func(b *bench) { b.ack(b.pinged) }, 600 * time.Millisecond, false},
-		{"stood still", func(b *bench) { b.m.Resumed(b.now, time.Second) }, 600 * time.Millisecond, false},
 		{"doubts itself", func(b *bench) { b.gossip("d", claim("self", 0, wire.Suspect, "d")) }, 600 * time.Millisecond, false},
 	} {
 		b := newBench(t, func(c *core.Config) { c.Selector = new(idle) })
@@ -53,22 +52,6 @@ func TestRelayTestifies(t *testing.T) {
 			t.Errorf("%s: testifies %v, want %v", test.what, testified, test.want)
 		}
 	}
-}
-
-// One accuser is not enough if there are others. It sends last calls at growing
-// intervals, and a second accuser ends the suspicion.
-func TestOneAccuserIsNotEnough(t *testing.T) {
-	b := newBench(t, noProbes)
-	b.meet("b", "c", "d", "e")
-	b.gossip("c", claim("b", 3, wire.Suspect, "c"))
-	asked := len(of(protocol.PingReq, plain(b.among("d", 10*time.Minute))))
-	b.want("b", wire.Suspect, 3)
-	if asked < 50 || asked > 150 { // every 8 s at the end
-		t.Errorf("relays asked %d times in ten minutes", asked)
-	}
-	b.gossip("d", claim("b", 3, wire.Suspect, "d"))
-	b.among("d", b.now+600*time.Millisecond)
-	b.want("b", wire.Failed, 3)
 }
 
 // A member that loses four of five packets in both directions suspects healthy
@@ -107,5 +90,31 @@ func TestRelayTellsWhoIsGone(t *testing.T) {
 	nack := b.only(protocol.Nack).Msg
 	if nack.Seq != 9 || len(nack.Updates) != 1 || nack.Updates[0].Name != "b" || nack.Updates[0].State != wire.Failed {
 		t.Errorf("%+v", nack)
+	}
+}
+
+// Only one member reaches both halves. Once the others have found it, they probe
+// through it: no member fails, and no roll calls flood the network.
+func TestCutWithOneBridge(t *testing.T) {
+	testenv.Long(t)
+	const n = 32
+	s := sim.New(1)
+	clusterOf(t, s, n)
+	for _, a := range s.Nodes()[1 : n/2] {
+		for _, b := range s.Nodes()[n/2:] {
+			s.Net.Block(a.Name, b.Name)
+			s.Net.Block(b.Name, a.Name)
+		}
+	}
+	s.Run(s.Now() + 30*time.Second)
+	s.OnEvent = func(node *sim.Node, e *core.Event) {
+		if e.Kind == core.Changed && e.After.State == wire.Failed {
+			t.Errorf("at %v %s reports %s as failed", s.Now(), node.Name, e.After.Name)
+		}
+	}
+	before := sentBy(s)
+	s.Run(s.Now() + 30*time.Second)
+	if rate := (sentBy(s) - before) / n / 30; rate > 6 {
+		t.Errorf("each member sends %d packets a second, want at most 6", rate)
 	}
 }

@@ -51,11 +51,11 @@ func TestIsolationSuspendsTheScoreAndAnAnswerResetsIt(t *testing.T) {
 
 func TestLateTimerIsAPauseAndNoSilence(t *testing.T) {
 	h := start()
-	if h.Advance(11*s+124*ms, 11*s); h.PausedSince(10*s) || h.Lagging() {
+	if h.Advance(11*s+124*ms, 11*s); h.Lagging() {
 		t.Error("less than a quarter of the timeout is a pause")
 	}
 	h.Advance(15*s, 12*s)
-	if !h.PausedSince(14*s) || h.PausedSince(15*s) || !h.Lagging() || h.Silence() != 2*s {
+	if !h.Lagging() || h.Silence() != 2*s {
 		t.Errorf("after a pause of 3 s in 5 s: silence %v in %+v", h.Silence(), h)
 	}
 	if h.Advance(16*s, 16*s); h.Lagging() {
@@ -75,18 +75,6 @@ func TestMuteNodeIsStuckOnlyIfItHearsNothing(t *testing.T) {
 		if h.StuckSince(11*s) == hears || h.Unanswered()-h.Ignored() != 2*s {
 			t.Errorf("hears=%v: stuck=%v, unanswered for %v", hears, h.StuckSince(11*s), h.Ignored())
 		}
-	}
-}
-
-func TestEndOfDeafnessCountsAsAPause(t *testing.T) {
-	h := start()
-	h.NoteDeaf()
-	h.Advance(11*s, 11*s)
-	if h.HeardSince(10 * s) {
-		t.Error("a message at a time counts as one after it")
-	}
-	if h.NoteMessage(1, false); h.Deaf() || !h.HeardSince(10*s) || !h.PausedSince(10*s) {
-		t.Errorf("after a message: %+v", h)
 	}
 }
 

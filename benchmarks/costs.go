@@ -13,6 +13,7 @@ import (
 	"github.com/swim-go/swim/benchmarks/internal/harness"
 	"github.com/swim-go/swim/benchmarks/internal/micro"
 	"github.com/swim-go/swim/benchmarks/internal/peer"
+	"github.com/swim-go/swim/benchmarks/internal/progress"
 	"github.com/swim-go/swim/benchmarks/internal/report"
 	"github.com/swim-go/swim/security"
 )
@@ -60,7 +61,7 @@ const jobTime = 5 * time.Minute
 // inWorkers returns the function of a part that runs jobs.
 func inWorkers(jobs []job) func(context.Context, *report.Options) ([]report.Row, error) {
 	return func(ctx context.Context, o *report.Options) ([]report.Row, error) {
-		each, err := together(jobs, func(_ int, j job) ([]report.Row, error) { return j.inWorker(ctx, o) })
+		each, err := progress.Together(jobs, func(_ int, j job) ([]report.Row, error) { return j.inWorker(ctx, o) })
 		return slices.Concat(each...), err
 	}
 }

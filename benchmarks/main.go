@@ -1,17 +1,18 @@
 // Command benchmarks prints the headline tables: the time until all members know
 // of a failure, and the costs, beside github.com/hashicorp/memberlist. It needs
-// no privileges and no other programs.
+// no privileges.
 //
-//	go run .                                  in about two minutes
-//	go run . -quick                           small clusters and one fault, in about 15 s
+//	go run .                                  in about three minutes
+//	go run . -quick                           one fault and no pairs, in about 15 s
 //	go run . -save results/headline.jsonl     also as rows, for go run ./compare -write
 //
-// The first table runs 80 processes at a time, which mostly sleep. All figures
+// The first table runs 49 nodes at a time, which mostly sleep. All figures
 // depend on the load of the machine. The commands crash and peers measure the
 // same in more situations and sizes.
 //
-// Where Linux allows it, all runs in a network namespace. Without one, some
-// kernels let only root emulate a vanished host, and the table leaves that out.
+// Where Linux allows it, and ip and nsenter are installed, each node of the
+// first table has a network namespace of its own. Otherwise all share loopback,
+// where a kill over QUIC is found sooner, and a vanished host may be left out.
 package main
 
 import (
@@ -22,7 +23,6 @@ import (
 	"runtime"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/swim-go/swim/benchmarks/internal/detect"
@@ -41,7 +41,7 @@ type part struct {
 }
 
 var parts = []part{
-	{"crashes, vanished hosts and stopped processes", 85 * time.Second, detection},
+	{"crashes, vanished hosts and stopped processes", 130 * time.Second, detection},
 	{"idle nodes", 15 * time.Second, inWorkers(idleJobs)},
 	{"joins, broadcasts and metadata", 15 * time.Second, inWorkers(newsJobs)},
 	{"pings and lists of members", 10 * time.Second, inWorkers(stepJobs)},
@@ -87,8 +87,11 @@ func run(ctx context.Context, o *report.Options) error {
 		return err
 	}
 	fmt.Print(all.Detection(table.Text))
-	if err := detect.CanVanish(); err != nil {
-		fmt.Printf("A vanished host is left out: %v.\n", err)
+	if err := hosts(); err != nil {
+		fmt.Printf("Measured on loopback: %v.\n", err)
+		if err := detect.CanVanish(); err != nil {
+			fmt.Printf("A vanished host is left out: %v.\n", err)
+		}
 	}
 	_, printing := fmt.Fprint(os.Stdout, "\n", all.Costs(table.Text))
 	return errors.Join(err, printing)
@@ -98,7 +101,7 @@ func run(ctx context.Context, o *report.Options) error {
 func measure(ctx context.Context, o *report.Options, line *progress.Line) (rows []report.Row, err error) {
 	if o.Quick { // only shows that all works, so the parts may disturb each other
 		line.Expect(15 * time.Second)
-		each, err := together(parts, func(_ int, p part) ([]report.Row, error) { return p.run(ctx, o) })
+		each, err := progress.Together(parts, func(_ int, p part) ([]report.Row, error) { return p.run(ctx, o) })
 		return slices.Concat(each...), err
 	}
 	for p := range progress.Parts(line, parts, func(p part) time.Duration { return p.takes }) {
@@ -110,18 +113,6 @@ func measure(ctx context.Context, o *report.Options, line *progress.Line) (rows 
 		rows, err = append(rows, some...), errors.Join(err, failed)
 	}
 	return rows, err
-}
-
-// together calls f for all elements at the same time, and returns the results
-// in their order.
-func together[T, R any](list []T, f func(int, T) (R, error)) ([]R, error) {
-	results, errs := make([]R, len(list)), make([]error, len(list))
-	var running sync.WaitGroup
-	for i, element := range list {
-		running.Go(func() { results[i], errs[i] = f(i, element) })
-	}
-	running.Wait()
-	return results, errors.Join(errs...)
 }
 
 // pick returns small with -quick and full without.

@@ -67,7 +67,7 @@ var blocks = []struct {
 	page, name string
 	text       func(*table.Run, table.Style) string
 }{
-	{"README.md", "detection", (*table.Run).Detection},
+	{"README.md", "detection", (*table.Run).BriefDetection},
 	{"docs/performance.md", "detection", (*table.Run).Detection},
 	{"docs/performance.md", "costs", (*table.Run).Costs},
 }

@@ -52,13 +52,17 @@ var situations = []situation{
 	stop(5 * time.Second),
 	longStop,
 	{"no descriptors left", func(ctx context.Context, b *bench, c *detect.Cluster) error {
-		c.Running[2].Say("descriptors")
+		c.Running[min(2, b.n-2)].Say("descriptors")
 		if err := c.Pass(ctx, 5*time.Second); err != nil {
 			return err
 		}
 		victim := c.Running[len(c.Running)-1] // it may be watched by that process
-		_, err := c.Fail(ctx, victim, detect.Kill)
-		return err
+		if _, err := c.Fail(ctx, victim, detect.Kill); err != nil || b.n > 2 {
+			return err
+		}
+		c.Running[0].Kill() // it could not accept a successor of the victim
+		c.Running = nil
+		return c.Form(ctx, b.n)
 	}},
 	{"killed and started again at once", func(ctx context.Context, b *bench, c *detect.Cluster) error {
 		for range b.kills {
@@ -73,12 +77,14 @@ var situations = []situation{
 	}},
 }
 
+const halfWall = "TCP and UDP rejected for half of the members for 30 s"
+
 // walls are situations that a firewall creates.
 var walls = []situation{
 	wall("streams reset once", 0),
 	wall("TCP rejected for 10 s", 10*time.Second, "tcp dport PORT reject with tcp reset"),
 	wall("TCP and UDP rejected for 1 s", time.Second, "tcp dport PORT reject with tcp reset", "udp dport PORT reject"),
-	wall("TCP and UDP rejected for half of the members for 30 s", 30*time.Second,
+	wall(halfWall, 30*time.Second,
 		"ip saddr { HALF } tcp dport PORT reject with tcp reset", "ip saddr { HALF } udp dport PORT reject"),
 	wall("TCP dropped for 10 s", 10*time.Second, "tcp dport PORT drop"),
 }
@@ -90,7 +96,7 @@ func wall(name string, d time.Duration, rules ...string) situation {
 		p := c.Running[len(c.Running)/2]
 		var half []string
 		for _, q := range c.Running[len(c.Running)/2+1:] {
-			half = append(half, q.Host)
+			half = append(half, q.IP)
 		}
 		var replaced []string
 		for _, rule := range rules {
@@ -115,7 +121,7 @@ func restart(ctx context.Context, c *detect.Cluster, some []*detect.Process) err
 func alive(ctx context.Context, b *bench) error {
 	b.Title("Running processes that are declared failed")
 	c := b.cluster(detect.UDP)
-	c.Hosts = b.firewall
+	c.Addresses = b.firewall
 	defer c.Kill()
 	if err := c.Form(ctx, b.n); err != nil {
 		return err
@@ -127,6 +133,9 @@ func alive(ctx context.Context, b *bench) error {
 	}
 	if b.firewall {
 		all = append(slices.Clone(all), walls...)
+	}
+	if b.n == 2 { // to which that is a cut
+		all = slices.DeleteFunc(slices.Clone(all), func(s situation) bool { return s.name == halfWall })
 	}
 	for _, s := range all {
 		if err := c.Sometime(ctx); err != nil {

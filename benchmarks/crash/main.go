@@ -5,6 +5,7 @@
 //	go run ./crash                    everything among 32 processes, in about 45 minutes
 //	go run ./crash -quick             8 processes and few crashes, in about ten minutes
 //	go run ./crash -run kill -n 128   one experiment in a larger cluster
+//	go run ./crash -quick -n 2        a pair
 //	go run ./crash -run idle          what an idle process costs
 //	go run ./crash -run gone,pause,stopped,idle -library 'swim fast' -n 128 -loss 1
 //	                                  swim.Fast while 1 % of all packets are lost
@@ -30,12 +31,7 @@ import (
 	"github.com/swim-go/swim/benchmarks/internal/report"
 )
 
-// transportsAnd returns swim over each transport, and some other libraries.
-func transportsAnd(others ...string) []string {
-	return append([]string{detect.UDP, detect.TCP, detect.TLS, detect.QUIC}, others...)
-}
-
-var libraries = transportsAnd(detect.Probes, detect.Memberlist)
+var libraries = detect.Transports(detect.Probes, detect.Memberlist)
 
 // choices are the values of -library.
 var choices = append(slices.Clone(libraries), detect.Fast, detect.Bare)
@@ -70,13 +66,13 @@ var experiments = []experiment{
 		return b.crashes(ctx, "SIGKILL", detect.Kill, b.kills, libraries...)
 	}},
 	{"exit", func(ctx context.Context, b *bench) error {
-		return b.crashes(ctx, "exit without Leave", detect.Command("exit"), b.few(), transportsAnd(detect.Memberlist)...)
+		return b.crashes(ctx, "exit without Leave", detect.Command("exit"), b.few(), detect.Transports(detect.Memberlist)...)
 	}},
 	{"panic", func(ctx context.Context, b *bench) error {
-		return b.crashes(ctx, "panic", detect.Command("panic"), b.few(), transportsAnd(detect.Memberlist)...)
+		return b.crashes(ctx, "panic", detect.Command("panic"), b.few(), detect.Transports(detect.Memberlist)...)
 	}},
 	{"memory", func(ctx context.Context, b *bench) error {
-		return b.crashes(ctx, "out of memory", detect.Command("memory"), b.few(), transportsAnd(detect.Memberlist)...)
+		return b.crashes(ctx, "out of memory", detect.Command("memory"), b.few(), detect.Transports(detect.Memberlist)...)
 	}},
 	{"close", func(ctx context.Context, b *bench) error {
 		return b.crashes(ctx, "Close without Leave", detect.Command("close"), b.few(), detect.UDP)
@@ -86,10 +82,10 @@ var experiments = []experiment{
 			b.Note("host gone: skipped: %v", err)
 			return nil
 		}
-		return b.crashes(ctx, "host gone", detect.Vanish, b.few(), transportsAnd(detect.Fast, detect.Memberlist)...)
+		return b.crashes(ctx, "host gone", detect.Vanish, b.few(), detect.Transports(detect.Fast, detect.Memberlist)...)
 	}},
 	{"stopped", func(ctx context.Context, b *bench) error {
-		return b.crashes(ctx, "SIGSTOP", detect.Freeze, b.few(), transportsAnd(detect.Fast, detect.Memberlist)...)
+		return b.crashes(ctx, "SIGSTOP", detect.Freeze, b.few(), detect.Transports(detect.Fast, detect.Memberlist)...)
 	}},
 	{"pause", pauses},
 	{"alive", alive},
@@ -99,7 +95,7 @@ var experiments = []experiment{
 func main() {
 	detect.Serve()
 	b := new(bench)
-	flag.IntVar(&b.n, "n", 0, "the `number` of processes, 3 to 256; 0 for 32, or 8 with -quick")
+	flag.IntVar(&b.n, "n", 0, "the `number` of processes, 2 to 256; 0 for 32, or 8 with -quick")
 	flag.IntVar(&b.kills, "kills", 0, "the `number` of killed processes, and four times that of other crashes; 0 for 20, or 4 with -quick")
 	flag.StringVar(&b.library, "library", "", "the only `library` to measure: "+strings.Join(choices, ", "))
 	flag.IntVar(&b.loss, "loss", 0, "the `percentage` of all packets that are lost, those of TCP included")
@@ -109,8 +105,8 @@ func main() {
 	}
 	b.Options = report.Parse(names...)
 	b.n, b.kills = b.either(b.n, 8, 32), b.either(b.kills, 4, 20)
-	if b.n < 3 || b.n > 256 {
-		report.Exit(fmt.Errorf("-n: %d is not from 3 to 256", b.n))
+	if b.n < 2 || b.n > 256 {
+		report.Exit(fmt.Errorf("-n: %d is not from 2 to 256", b.n))
 	}
 	if err := checkLibrary(b.library); err != nil {
 		report.Exit(err)

@@ -147,6 +147,9 @@ func measure(ctx context.Context, r *report.Report, transportName string, listen
 		{"leave", func(ctx context.Context) (peer.Answer, error) { return c.Leave(ctx, nodes/3) }},
 		{"kill", func(ctx context.Context) (peer.Answer, error) { return c.Kill(ctx, nodes/4) }},
 	} {
+		if change.name == "leave" && nodes == 2 { // no node would be left to notice the kill
+			continue
+		}
 		r.Progress.Now("%s", change.name)
 		waiting, cancel := context.WithTimeout(ctx, patience)
 		first, last, err := peer.Known(change.do(waiting))

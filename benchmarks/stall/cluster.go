@@ -3,22 +3,19 @@ package main
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"syscall"
 	"time"
 
 	"github.com/swim-go/swim/benchmarks/internal/detect"
-	"github.com/swim-go/swim/benchmarks/internal/harness"
 )
 
 // cluster is all processes, and their reports about each other.
 type cluster struct {
 	detect.Cluster
-	suspects map[[2]string]bool // by the names of observer and member; includes the failed
-	stopped  map[string]bool    // now, or until a moment ago
-	began    time.Time          // when they were stopped
-	o        outcome
+	stopped map[string]bool // now, or until a moment ago
+	began   time.Time       // when they were stopped
+	o       outcome
 }
 
 // outcome has the reports of one round.
@@ -32,11 +29,11 @@ type outcome struct {
 
 // form starts n processes, and waits until they are one cluster.
 func (c *cluster) form(ctx context.Context, n int) error {
-	c.suspects, c.Line = make(map[[2]string]bool), c.record
+	c.Line = c.record
 	if err := c.Form(ctx, n); err != nil {
 		return err
 	}
-	if _, err := c.agree(ctx); err != nil {
+	if _, err := c.Agree(ctx, quiet); err != nil {
 		return fmt.Errorf("the cluster does not form: %w", err)
 	}
 	return nil
@@ -44,12 +41,6 @@ func (c *cluster) form(ctx context.Context, n int) error {
 
 // record applies an event that p reports.
 func (c *cluster) record(p *detect.Process, kind, member string) {
-	switch kind {
-	case "joined", "recovered":
-		delete(c.suspects, [2]string{p.Name, member})
-	case "suspected", "failed", "left":
-		c.suspects[[2]string{p.Name, member}] = true
-	}
 	switch stopped := c.stopped[member]; {
 	case stopped && kind == "failed" && !c.stopped[p.Name]:
 		c.o.told[member][p.Name] = cmp.Or(c.o.told[member][p.Name], time.Since(c.began))
@@ -77,35 +68,9 @@ func (c *cluster) stopSome(ctx context.Context, which []int, d time.Duration) (o
 	for _, i := range which {
 		c.Running[i].Signal(syscall.SIGCONT)
 	}
-	c.o.recovered, err = c.agree(ctx)
+	c.o.recovered, err = c.Agree(ctx, quiet)
 	return c.o, err
 }
 
-// quiet is the time for which all must see all before agree returns.
+// quiet is the time for which all must see all before the next round.
 const quiet = 3 * time.Second
-
-// agree waits until every process has seen all as live for quiet, and returns
-// the time until that began.
-func (c *cluster) agree(ctx context.Context) (time.Duration, error) {
-	begin := time.Now()
-	for {
-		if err := c.Until(ctx, recovery-time.Since(begin), "all agree", func() bool { return c.missing() == "" }); err != nil {
-			return 0, fmt.Errorf("%s: %w", c.missing(), err)
-		}
-		took := time.Since(begin)
-		err := c.Until(ctx, quiet, "the agreement has lasted", func() bool { return c.missing() != "" })
-		if errors.Is(err, harness.ErrLate) { // it has not ended
-			return took, nil
-		} else if err != nil {
-			return 0, err
-		}
-	}
-}
-
-// missing describes a process that does not see all as live, or returns "".
-func (c *cluster) missing() string {
-	for pair := range c.suspects {
-		return pair[0] + " misses " + pair[1]
-	}
-	return ""
-}

@@ -55,12 +55,8 @@ type plan struct {
 	stops                  []time.Duration
 }
 
-const (
-	// recovery is the maximum time until all processes see all after a stop.
-	recovery = 2 * time.Minute
-	// grace is the default of Timing.PauseGrace.
-	grace = 5 * time.Second
-)
+// grace is the default of Timing.PauseGrace.
+const grace = 5 * time.Second
 
 func (p *plan) run(ctx context.Context, r *report.Report, library string, rng *rand.Rand) error {
 	r.Title("%s: %d processes, %d of them stopped at a time, %d rounds", library, p.nodes, p.stopped, p.rounds)

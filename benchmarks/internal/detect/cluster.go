@@ -10,8 +10,10 @@ import (
 	"math/rand/v2"
 	"slices"
 	"sync"
+	"syscall"
 	"time"
 
+	"github.com/swim-go/swim"
 	"github.com/swim-go/swim/benchmarks/internal/harness"
 )
 
@@ -21,6 +23,7 @@ const (
 	TCP        = "swim over TCP"
 	TLS        = "swim over TLS"
 	QUIC       = "swim over QUIC"
+	QUICAndTCP = "swim over QUIC with TCP"
 	Probes     = "swim by probes" // without the detection of crashes
 	Fast       = "swim fast"      // with swim.Fast
 	OverSwim   = "overswim"       // memberlist's API over swim
@@ -28,15 +31,22 @@ const (
 	Bare       = "bare sockets" // which send a ping a second, and answer
 )
 
+// Transports returns swim over each transport, and then the other libraries.
+func Transports(others ...string) []string {
+	return append([]string{UDP, TCP, TLS, QUIC, QUICAndTCP}, others...)
+}
+
 // Process is one node, as its parent sees it.
 type Process struct {
 	*harness.Process
-	Name, Host, Addr string
+	Name, IP, Addr string
+	Host           *Host // nil on loopback
 
 	live     map[string]bool  // the members that it reported
+	suspects map[string]bool  // those of them that it suspects
 	failed   map[string]int64 // when it last reported the failure of each member
 	lastSign int64            // when it last printed that it runs
-	used     line             // the last report of its CPU time
+	used     line             // the last report of its CPU time and counters
 }
 
 // Mistake is a report that a running process has failed.
@@ -51,8 +61,15 @@ type Cluster struct {
 	Rand    *rand.Rand
 	// Settle is the minimum time between a change and the next fault.
 	Settle time.Duration
-	// Hosts gives each process a loopback address of its own, on Linux.
+	// Addresses gives each process a loopback address of its own, on Linux.
+	Addresses bool
+	// Hosts gives each process a [Host] on a bridge, if [CanHaveHosts] returns
+	// nil. By default, Linux has room for the neighbours of about 30 hosts that
+	// all know each other, or of 50 clusters of five.
 	Hosts bool
+	// Prepare, if set, is called before a process starts. It may change its
+	// configuration and its Host.
+	Prepare func(*Process, *Config) error
 	// Line, if set, is called for each line of a process, such as an event
 	// about a member.
 	Line func(by *Process, kind, member string)
@@ -62,10 +79,13 @@ type Cluster struct {
 	Running  []*Process
 	Mistakes []Mistake
 	count    int
+	bridge   *Host
 	joinErr  error // of the last join that has failed
 }
 
 const (
+	// Port is the port of a node on a host of its own.
+	Port = 7946
 	// formTime is the maximum time for a step that is not measured.
 	formTime = 2 * time.Minute
 	// rejoinTime is the time after which Form repeats joins. Gossip may miss a
@@ -76,12 +96,14 @@ const (
 // Form starts processes until n run, and waits until all know all.
 func (c *Cluster) Form(ctx context.Context, n int) error {
 	for len(c.Running) < n {
-		p := &Process{Name: fmt.Sprintf("node%03d", c.count), Host: "127.0.0.1"}
+		name, ip := fmt.Sprintf("node%03d", c.count), "127.0.0.1"
 		if c.Hosts {
-			p.Host = fmt.Sprintf("127.1.%d.%d", c.count/250, 1+c.count%250)
+			ip = fmt.Sprint("10.77.0.", 1+c.count)
+		} else if c.Addresses {
+			ip = fmt.Sprintf("127.1.%d.%d", c.count/250, 1+c.count%250)
 		}
 		c.count++
-		if err := c.join(ctx, p.Name, p.Host); err != nil {
+		if err := c.join(ctx, name, ip); err != nil {
 			return err
 		}
 	}
@@ -105,13 +127,24 @@ func (c *Cluster) Form(ctx context.Context, n int) error {
 var addrs sync.Map
 
 // join starts a process and lets it join the first one.
-func (c *Cluster) join(ctx context.Context, name, host string) error {
-	role, err := nodeRole(c.Library, name, host)
+func (c *Cluster) join(ctx context.Context, name, ip string) (err error) {
+	p := &Process{Name: name, IP: ip, live: make(map[string]bool), suspects: make(map[string]bool), failed: make(map[string]int64)}
+	cfg := Config{Library: c.Library, Name: name, IP: ip}
+	if c.Hosts {
+		cfg.Port = Port
+		p.Host, err = c.addHost(ip)
+	}
+	if err == nil && c.Prepare != nil {
+		err = c.Prepare(p, &cfg)
+	}
 	if err != nil {
 		return err
 	}
-	p := &Process{Name: name, Host: host, live: make(map[string]bool), failed: make(map[string]int64)}
-	p.Process, err = c.Start(harness.Spec{Name: name, Role: role, Line: harness.JSON(func(l line) { c.note(p, &l) })})
+	role, err := cfg.role()
+	if err != nil {
+		return err
+	}
+	p.Process, err = c.Start(harness.Spec{Name: name, Role: role, Prefix: p.Host.Prefix(), Line: harness.JSON(func(l line) { c.note(p, &l) })})
 	if err != nil {
 		return err
 	}
@@ -119,9 +152,9 @@ func (c *Cluster) join(ctx context.Context, name, host string) error {
 		return err
 	}
 	// Members gossip to failed ones, so a reused port could merge two clusters.
-	if _, reused := addrs.LoadOrStore(p.Addr, true); reused {
+	if _, reused := addrs.LoadOrStore(p.Addr, true); reused && !c.Hosts {
 		p.Kill()
-		return c.join(ctx, name, host)
+		return c.join(ctx, name, ip)
 	}
 	if len(c.Running) > 0 {
 		p.Say("join " + c.Running[0].Addr)
@@ -131,19 +164,20 @@ func (c *Cluster) join(ctx context.Context, name, host string) error {
 }
 
 // Restart kills processes, starts others with the same names at once, and waits
-// until all know all.
+// until all know all. It works only on loopback.
 func (c *Cluster) Restart(ctx context.Context, some []*Process) error {
 	some = slices.Clone(some)
 	for _, p := range some {
 		c.Remove(p)
-		Kill(p)
+		p.ExpectExit()
+		p.Signal(syscall.SIGKILL)
 	}
 	for _, p := range some {
 		for _, q := range c.Running {
 			delete(q.live, p.Name) // until it reports the new one
 		}
 		p.Kill()
-		if err := c.join(ctx, p.Name, p.Host); err != nil {
+		if err := c.join(ctx, p.Name, p.IP); err != nil {
 			return err
 		}
 	}
@@ -174,20 +208,58 @@ func (c *Cluster) unknownTo(p *Process) *Process {
 	return nil
 }
 
+// Agree waits until no process has missed or suspected another for quiet, and
+// returns the time until that began.
+func (c *Cluster) Agree(ctx context.Context, quiet time.Duration) (time.Duration, error) {
+	begin := time.Now()
+	for {
+		if err := c.Until(ctx, formTime-time.Since(begin), "all agree", func() bool { return c.missing() == "" }); err != nil {
+			return 0, fmt.Errorf("%s: %w", c.missing(), err)
+		}
+		took := time.Since(begin)
+		err := c.Until(ctx, quiet, "the agreement has lasted", func() bool { return c.missing() != "" })
+		if errors.Is(err, harness.ErrLate) { // it has not ended
+			return took, nil
+		} else if err != nil {
+			return 0, err
+		}
+	}
+}
+
+// missing describes a process that misses or suspects another, or returns "".
+func (c *Cluster) missing() string {
+	for _, p := range c.Running {
+		for _, q := range c.Running {
+			if q != p && (!p.live[q.Name] || p.suspects[q.Name]) {
+				return p.Name + " misses " + q.Name
+			}
+		}
+	}
+	return ""
+}
+
 // Sometime waits for Settle, and up to a probe interval more.
 func (c *Cluster) Sometime(ctx context.Context) error {
 	return c.Pass(ctx, c.Settle+time.Duration(c.Rand.Int64N(int64(time.Second))))
 }
 
+// Usage returns the CPU time that a process has used, and its counters if it
+// is a node of swim.
+func (c *Cluster) Usage(ctx context.Context, p *Process) (time.Duration, *swim.Stats, error) {
+	before := p.used.At
+	p.Say("usage")
+	err := c.Until(ctx, formTime, p.Name+" reports its usage", func() bool { return p.used.At > before })
+	return p.used.CPU, p.used.Stats, err
+}
+
 // CPU returns the time that all running processes have used.
 func (c *Cluster) CPU(ctx context.Context) (sum time.Duration, err error) {
 	for _, p := range c.Running {
-		before := p.used.At
-		p.Say("usage")
-		if err := c.Until(ctx, formTime, p.Name+" reports its CPU time", func() bool { return p.used.At > before }); err != nil {
+		used, _, err := c.Usage(ctx, p)
+		if err != nil {
 			return 0, err
 		}
-		sum += p.used.CPU
+		sum += used
 	}
 	return sum, nil
 }
@@ -209,6 +281,11 @@ func (c *Cluster) note(p *Process, l *line) {
 	case "joined":
 		p.live[l.Name] = true
 		delete(p.failed, l.Name)
+		delete(p.suspects, l.Name)
+	case "suspected":
+		p.suspects[l.Name] = true
+	case "recovered":
+		delete(p.suspects, l.Name)
 	case "failed", "left":
 		delete(p.live, l.Name)
 		p.failed[l.Name] = l.At

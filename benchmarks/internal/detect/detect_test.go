@@ -6,6 +6,7 @@ import (
 	"net"
 	"os"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 )
@@ -58,7 +59,9 @@ func TestAVanishedHostDoesNeither(t *testing.T) {
 		t.Skip(err)
 	}
 	p := form(t, 1).Running[0]
-	Vanish(p)
+	if err := Vanish(p); err != nil {
+		t.Fatal(err)
+	}
 	for end := time.Now().Add(formTime); time.Now().Before(end); time.Sleep(50 * time.Millisecond) {
 		conn, err := net.DialTimeout("tcp", p.Addr, time.Second)
 		if timeout := net.Error(nil); errors.As(err, &timeout) && timeout.Timeout() {
@@ -69,4 +72,31 @@ func TestAVanishedHostDoesNeither(t *testing.T) {
 		_ = conn.Close()
 	}
 	t.Error("it accepts connections")
+}
+
+// Only the kernel of a host that is on the bridge refuses connections.
+func TestAHostOutlivesItsProcessUntilItVanishes(t *testing.T) {
+	t.Parallel()
+	if err := CanHaveHosts(); err != nil {
+		t.Skip(err)
+	}
+	c := &Cluster{Library: UDP, Hosts: true}
+	t.Cleanup(c.Kill)
+	if err := c.Form(t.Context(), 2); err != nil {
+		t.Fatal(err)
+	}
+	from, p := c.Running[0].Host, c.Running[1]
+	dial := func(limit int, want string) {
+		t.Helper()
+		err := from.Run("LC_ALL=C timeout %d bash -c ': </dev/tcp/%s/%d'", limit, p.IP, Port)
+		if err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("got %v, want %s", err, want)
+		}
+	}
+	p.Kill()
+	dial(60, "refused")
+	if err := Vanish(p); err != nil {
+		t.Fatal(err)
+	}
+	dial(1, "exit status 124")
 }

@@ -11,27 +11,41 @@ import (
 )
 
 // Fault makes a process fail.
-type Fault func(*Process)
+type Fault func(*Process) error
 
 // Kill ends a process by SIGKILL, so that its kernel closes its connections.
-func Kill(p *Process) {
+func Kill(p *Process) error {
 	p.ExpectExit()
 	p.Signal(syscall.SIGKILL)
+	return nil
 }
 
 // Freeze stops a process, so that only its kernel responds.
-func Freeze(p *Process) { p.Signal(syscall.SIGSTOP) }
+func Freeze(p *Process) error {
+	p.Signal(syscall.SIGSTOP)
+	return nil
+}
 
-// Vanish stops a process and silences its sockets, as if its host were gone. It
-// works only if [CanVanish] returns nil.
-func Vanish(p *Process) { p.Say("vanish") }
+// Vanish stops a process and takes its host off the bridge, which sends no
+// error to anyone. On loopback it silences the sockets of the process instead,
+// which works only if [CanVanish] returns nil.
+func Vanish(p *Process) error {
+	if p.Host == nil {
+		p.Say("vanish")
+		return nil
+	}
+	err := p.Host.SetPort("nomaster")
+	p.lastSign = time.Now().UnixNano()
+	return errors.Join(err, Freeze(p))
+}
 
 // Command returns a Fault that the process causes itself: exit, panic, memory
 // or close.
 func Command(name string) Fault {
-	return func(p *Process) {
+	return func(p *Process) error {
 		p.ExpectExit()
 		p.Say(name)
+		return nil
 	}
 }
 
@@ -63,26 +77,40 @@ func (c *Cluster) Trials(ctx context.Context, size int, fault Fault, n int) (t T
 		if t.All = append(t.All, took...); len(took) > 0 {
 			t.Last = append(t.Last, slices.Max(took))
 		}
+		// The survivor of a pair has been alone. That lowers its local health,
+		// which would make memberlist up to five times as slow in the next trial.
+		if size == 2 {
+			c.Running[0].Kill()
+			c.Running = nil
+		}
 	}
 	return t, nil
 }
 
-// Fail makes a process fail, and returns the times until the others reported it.
+// Fail is Lose, and then ends the process, which may be stopped or may only
+// have closed its node.
 func (c *Cluster) Fail(ctx context.Context, victim *Process, fault Fault) ([]time.Duration, error) {
+	defer victim.Kill()
+	return c.Lose(ctx, victim, fault)
+}
+
+// Lose makes a process fail, and returns the times until the others reported it.
+func (c *Cluster) Lose(ctx context.Context, victim *Process, fault Fault) ([]time.Duration, error) {
 	// A member that has removed the victim by mistake would not report it again.
 	if err := c.Complete(ctx); err != nil {
 		return nil, err
 	}
 	c.Remove(victim)
 	began := time.Now().UnixNano()
-	fault(victim)
+	if err := fault(victim); err != nil {
+		return nil, err
+	}
 	err := c.Until(ctx, crashTime, "all know of the crash", func() bool {
 		return !slices.ContainsFunc(c.Running, func(p *Process) bool { return p.live[victim.Name] })
 	})
 	if err != nil && !errors.Is(err, harness.ErrLate) {
 		return nil, err
 	}
-	victim.Kill()                       // it exists if it was stopped, or only closed its node
 	began = max(began, victim.lastSign) // out of memory takes a while
 	var took []time.Duration
 	for _, p := range c.Running {
@@ -93,14 +121,15 @@ func (c *Cluster) Fail(ctx context.Context, victim *Process, fault Fault) ([]tim
 	return took, nil
 }
 
-// Pause stops n random processes for d, and waits until all know all.
+// Pause stops n random processes for d, but never all, and waits until all know
+// all.
 func (c *Cluster) Pause(ctx context.Context, n int, d time.Duration) error {
 	if err := c.Sometime(ctx); err != nil {
 		return err
 	}
-	some := c.Rand.Perm(len(c.Running))[:n]
+	some := c.Rand.Perm(len(c.Running))[:min(n, len(c.Running)-1)]
 	for _, i := range some {
-		Freeze(c.Running[i])
+		c.Running[i].Signal(syscall.SIGSTOP)
 	}
 	if err := c.Pass(ctx, d); err != nil {
 		return err

@@ -22,7 +22,6 @@ const (
 // EnterNetwork continues this program in a network of its own, in which it is
 // root, and reports whether the system has allowed that.
 func EnterNetwork() bool {
-	const namespaces = harness.Users | harness.Network
 	if role := harness.Role(); role == trialRole || role == networkRole {
 		if err := startLoopback(); err != nil {
 			report.Exit(err)
@@ -33,13 +32,16 @@ func EnterNetwork() bool {
 		}
 		return true
 	}
-	// Some systems create the namespaces, and then deny all rights in them.
+	// Some systems create a namespace of users, and then deny all rights in it.
+	// Root needs none.
 	var g harness.Group
 	defer g.Kill()
-	works := false
-	_, err := g.Start(harness.Spec{Role: trialRole, Namespaces: namespaces, Line: harness.JSON(func(ok bool) { works = ok })})
-	if err == nil && g.Until(context.Background(), formTime, "the network works", func() bool { return works }) == nil {
-		_ = harness.Enter(networkRole, namespaces) // returns only if it fails
+	for _, namespaces := range []harness.Namespaces{harness.Users | harness.Network, harness.Network} {
+		works := false
+		p, err := g.Start(harness.Spec{Role: trialRole, Namespaces: namespaces, Line: harness.JSON(func(ok bool) { works = ok })})
+		if err == nil && g.Stop(context.Background(), formTime, p) == nil && works {
+			_ = harness.Enter(networkRole, namespaces) // returns only if it fails
+		}
 	}
 	return false
 }

@@ -25,9 +25,22 @@ import (
 	"github.com/swim-go/swim/transport/quic"
 )
 
-// worker is the configuration of the process of a node.
+// Config is the configuration of the process of a node.
+type Config struct {
+	Library, Name, IP string
+	// The other fields apply only to swim. Port 0 selects a free one.
+	Port      int
+	Advertise string
+	Seeds     []string // replace the joins of the Cluster
+	Timing    swim.Timing
+	// Majority, if set, is the size of the cluster for Node.Majority. The
+	// process prints [Minority] whenever that turns false.
+	Majority int
+}
+
+// worker is the process of a node.
 type worker struct {
-	Library, Name, Host string
+	Config
 	// Authority and Key are the DER of the authority of all certificates.
 	Authority, Key []byte
 }
@@ -37,12 +50,12 @@ const rolePrefix = "node "
 
 var authority = sync.OnceValue(testenv.Authority)
 
-func nodeRole(library, name, host string) (string, error) {
+func (c *Config) role() (string, error) {
 	key, err := x509.MarshalPKCS8PrivateKey(authority().PrivateKey)
 	if err != nil {
 		return "", err
 	}
-	text, err := json.Marshal(worker{library, name, host, authority().Leaf.Raw, key})
+	text, err := json.Marshal(worker{*c, authority().Leaf.Raw, key})
 	return rolePrefix + string(text), err
 }
 
@@ -71,6 +84,9 @@ const (
 	used     = "used"     // CPU is the time that it has used
 )
 
+// Minority is the kind of the line for [Config.Majority].
+const Minority = "minority"
+
 // line is an event that a worker prints. All processes run on one host, so they
 // have the same clock.
 type line struct {
@@ -79,8 +95,9 @@ type line struct {
 	Name   string `json:",omitempty"`
 	Reason string `json:",omitempty"`
 	// Addr tells a process from an earlier one with the same name.
-	Addr string        `json:",omitempty"`
-	CPU  time.Duration `json:",omitempty"`
+	Addr  string        `json:",omitempty"`
+	CPU   time.Duration `json:",omitempty"`
+	Stats *swim.Stats   `json:",omitempty"`
 }
 
 func tell(l line) {
@@ -105,7 +122,7 @@ func (w *worker) run() error {
 		switch command, argument, _ := strings.Cut(text, " "); command {
 		case "join":
 			go func() {
-				if !joining.TryLock() { // more joins would only add to the load
+				if w.Seeds != nil || !joining.TryLock() { // more joins would only add to the load
 					return
 				}
 				defer joining.Unlock()
@@ -114,7 +131,11 @@ func (w *worker) run() error {
 				}
 			}()
 		case "usage":
-			tell(line{Kind: used, CPU: gauge.CPU()})
+			l := line{Kind: used, CPU: gauge.CPU()}
+			if ours, ok := n.(swimNode); ok {
+				l.Stats = new(ours.node.Stats())
+			}
+			tell(l)
 		case "exit":
 			os.Exit(3)
 		case "panic":
@@ -156,11 +177,14 @@ func (w *worker) start() (_ node, err error) {
 	others := map[string]peer.Library{Memberlist: new(peer.Memberlist), OverSwim: new(peer.OverSwim), Bare: new(peer.Bare)}
 	if l := others[w.Library]; l != nil {
 		kinds := map[peer.Kind]string{peer.Joined: "joined", peer.Failed: "failed"}
-		return l.Start(context.Background(), w.Name, peer.Loopback(), func(e peer.Event) {
+		return l.Start(context.Background(), w.Name, peer.Sockets(w.IP), func(e peer.Event) {
 			tell(line{Kind: kinds[e.Kind], Name: e.Subject})
 		})
 	}
-	cfg := swim.Config{Name: w.Name, Bind: w.Host + ":0", Logger: slog.New(slog.DiscardHandler)}
+	cfg := swim.Config{
+		Name: w.Name, Bind: fmt.Sprint(w.IP, ":", w.Port), Advertise: w.Advertise, Seeds: w.Seeds, Timing: w.Timing,
+		Logger: slog.New(slog.DiscardHandler),
+	}
 	cfg.Delegate = swim.DelegateFuncs{Event: func(e swim.Event) {
 		tell(line{Kind: e.Kind.String(), Name: e.Member.Name, Reason: e.Reason, Addr: e.Member.Addr})
 	}}
@@ -169,7 +193,7 @@ func (w *worker) start() (_ node, err error) {
 	case TCP:
 		cfg.Bind = ""
 		cfg.Transport, err = transport.ListenTCP(tcp)
-	case TLS, QUIC:
+	case TLS, QUIC, QUICAndTCP:
 		cfg.Bind = ""
 		cfg.Transport, err = w.listenSecure(tcp)
 	case Fast:
@@ -183,7 +207,22 @@ func (w *worker) start() (_ node, err error) {
 		return nil, err
 	}
 	n, err := swim.Start(cfg)
+	if err == nil && w.Majority > 0 {
+		go pollMajority(n, w.Majority)
+	}
 	return swimNode{n}, err
+}
+
+// pollMajority polls, since a short suspicion may cause no event.
+func pollMajority(n *swim.Node, size int) {
+	had := false
+	for range time.Tick(20 * time.Millisecond) {
+		has := n.Majority(size)
+		if had && !has {
+			tell(line{Kind: Minority})
+		}
+		had = has
+	}
 }
 
 func (w *worker) listenSecure(c transport.TCPConfig) (swim.Transport, error) {
@@ -196,8 +235,8 @@ func (w *worker) listenSecure(c transport.TCPConfig) (swim.Transport, error) {
 		return nil, err
 	}
 	certificate := testenv.TLS(testenv.Member(time.Hour, w.Name), &tls.Certificate{Leaf: leaf, PrivateKey: key})
-	if w.Library == QUIC {
-		return quic.Listen(quic.Config{Bind: c.Bind, TLS: certificate})
+	if w.Library != TLS {
+		return quic.Listen(quic.Config{Bind: c.Bind, TLS: certificate, TCPStreams: w.Library == QUICAndTCP})
 	}
 	return transport.ListenTLS(transport.TLSConfig{TCPConfig: c, TLS: certificate})
 }

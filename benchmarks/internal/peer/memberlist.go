@@ -34,7 +34,7 @@ func (l *Memberlist) Start(ctx context.Context, name string, n *Network, w Watch
 	queue := &memberlist.TransmitLimitedQueue{RetransmitMult: cfg.RetransmitMult}
 	d := newMemberlistNode(w, queue, func(n *memberlist.Node) (string, []byte) { return n.Name, n.Meta })
 	queue.NumNodes = d.members
-	cfg.Name, cfg.BindAddr, cfg.BindPort = name, "127.0.0.1", 0
+	cfg.Name, cfg.BindAddr, cfg.BindPort = name, n.ip, 0
 	cfg.Delegate, cfg.Events, cfg.LogOutput = d, d, io.Discard
 	cfg.EnableCompression = !l.Uncompressed
 	if l.Encrypted {
@@ -74,7 +74,7 @@ func (*OverSwim) Start(ctx context.Context, name string, n *Network, w Watcher) 
 	queue := &overswim.TransmitLimitedQueue{RetransmitMult: cfg.RetransmitMult}
 	d := newMemberlistNode(w, queue, func(n *overswim.Node) (string, []byte) { return n.Name, n.Meta })
 	queue.NumNodes = d.members
-	cfg.Name, cfg.BindAddr, cfg.BindPort = name, "127.0.0.1", 0
+	cfg.Name, cfg.BindAddr, cfg.BindPort = name, n.ip, 0
 	cfg.Delegate, cfg.Events, cfg.LogOutput = d, d, io.Discard
 	if n.memory != nil {
 		m, err := n.listen()

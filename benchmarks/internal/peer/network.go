@@ -9,18 +9,24 @@ import (
 
 // Network connects the nodes of one cluster.
 type Network struct {
-	memory *transport.MemoryNetwork // nil for sockets on the loopback interface
+	memory *transport.MemoryNetwork // nil for sockets
+	ip     string                   // of the sockets
 	next   atomic.Uint32
 }
 
 // Loopback returns a Network on which each node has a UDP socket and a TCP
 // listener on a free port of the loopback interface, opened by the library
 // itself.
-func Loopback() *Network { return new(Network) }
+func Loopback() *Network { return Sockets("127.0.0.1") }
+
+// Sockets is [Loopback] with another address, for [Memberlist] and [OverSwim].
+func Sockets(ip string) *Network { return &Network{ip: ip} }
 
 // Memory returns a Network within the process, which is the same for each
 // library.
-func Memory(seed uint64) *Network { return &Network{memory: transport.NewMemoryNetwork(seed)} }
+func Memory(seed uint64) *Network {
+	return &Network{memory: transport.NewMemoryNetwork(seed), ip: "127.0.0.1"}
+}
 
 // String returns the name of the network in settings.
 func (n *Network) String() string {

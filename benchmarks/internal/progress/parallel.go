@@ -1,6 +1,7 @@
 package progress
 
 import (
+	"errors"
 	"runtime"
 	"sync"
 )
@@ -33,4 +34,16 @@ func Each[T, R any](line *Line, list []T, run func(T) R) []R {
 	results := make([]R, len(list))
 	Parallel(line, len(list), func(i int) { results[i] = run(list[i]) })
 	return results
+}
+
+// Together calls f for all elements at the same time, for work that mostly
+// waits. It returns the results in their order, and all errors.
+func Together[T, R any](list []T, f func(int, T) (R, error)) ([]R, error) {
+	results, errs := make([]R, len(list)), make([]error, len(list))
+	var running sync.WaitGroup
+	for i, element := range list {
+		running.Go(func() { results[i], errs[i] = f(i, element) })
+	}
+	running.Wait()
+	return results, errors.Join(errs...)
 }

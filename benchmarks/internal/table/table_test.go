@@ -193,6 +193,8 @@ func TestDetection(t *testing.T) {
 		{"a", Stopped, "5.26", "s"},
 		{"a", Crash, "0.01234", "s"},
 		{"b", Crash, "7.04", "s"},
+		{"b", Crash + Slowest, "9.1", "s"},
+		{"b" + Pair, Crash, "0.7", "s"},
 		{"a", Mistakes, "2", ""},
 		{Conditions, Processes, "16", ""},
 	} {
@@ -201,10 +203,14 @@ func TestDetection(t *testing.T) {
 	const want = `| time until all know | crash (SIGKILL) | stopped (SIGSTOP) | wrongly failed |
 | --- | --- | --- | --- |
 | a | 12 ms | 5.3 s | 2 |
-| b | 7.0 s | error | error |
+| b | 7.0 s (9.1 s) | error | error |
+| b, a pair | 700 ms | error | error |
 
-16 processes`
+16 processes or a pair, on loopback`
 	if got := pairsOf(t, rows).Detection(Markdown); !strings.HasPrefix(got, want) {
+		t.Error(got)
+	}
+	if got := pairsOf(t, rows).BriefDetection(Markdown); !strings.Contains(got, "| b | 7.0 s | error | error |\n\n") {
 		t.Error(got)
 	}
 }

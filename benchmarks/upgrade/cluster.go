@@ -2,16 +2,21 @@ package main
 
 import (
 	"context"
+	"crypto/x509"
+	"encoding/pem"
 	"errors"
 	"fmt"
 	"math/rand/v2"
 	"net"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
+	"syscall"
 	"time"
 
 	"github.com/swim-go/swim/benchmarks/internal/harness"
+	"github.com/swim-go/swim/internal/test/testenv"
 )
 
 // freeAddrs returns addresses with free ports. They are below the ephemeral
@@ -46,13 +51,30 @@ func tryListen(addr string) error {
 // cluster is the processes that run now, and all that have run.
 type cluster struct {
 	harness.Group
-	dir        string // for the snapshots and the key file
-	sealed     bool
+	dir        string // for the snapshots, the certificates and the key file
+	mode       string
 	addrs      []string
 	processes  []*process
 	all        []*process
 	broadcasts int
+	kills      int // the reports of failures that were right
+	summary    strings.Builder
 }
+
+func (c *cluster) String() string { return fmt.Sprintf("%s, %d processes", c.mode, len(c.processes)) }
+
+// writeCertificate writes a key, its certificate and the authority to a file.
+func writeCertificate(path, name string) error {
+	own := testenv.Sign(testenv.Member(time.Hour, name), &authority)
+	key, err := x509.MarshalPKCS8PrivateKey(own.PrivateKey)
+	return errors.Join(err, os.WriteFile(path, slices.Concat(
+		pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: key}),
+		pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: own.Leaf.Raw}),
+		pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: authority.Leaf.Raw}),
+	), 0o600))
+}
+
+var authority = testenv.Authority()
 
 // process is one node and its output.
 type process struct {
@@ -79,8 +101,14 @@ func (c *cluster) launch(name, program string, args ...string) (p *process, err 
 func (c *cluster) start(i int, program string, seeds ...string) error {
 	name := fmt.Sprint("node-", i)
 	args := []string{"-bind", c.addrs[i], "-snapshot", filepath.Join(c.dir, name)}
-	if c.sealed {
+	if c.mode == sealed {
 		args = append(args, "-keys", filepath.Join(c.dir, "keys"))
+	} else if c.mode != plain {
+		path := filepath.Join(c.dir, name+".pem")
+		if err := writeCertificate(path, name); err != nil {
+			return err
+		}
+		args = append(args, "-transport", c.mode, "-certificate", path)
 	}
 	p, err := c.launch(name, program, append(args, seeds...)...)
 	if err != nil {
@@ -137,6 +165,44 @@ func (c *cluster) replace(i int, program string) error {
 	text := fmt.Sprint("broadcast-", c.broadcasts)
 	c.processes[i].Say(text)
 	return c.await(text+" arrives", func(p *process) bool { return p == c.processes[i] || p.count("received "+text) == 1 })
+}
+
+// pause is long enough to need Timing.PauseGrace, and leaves a busy machine two
+// seconds of it.
+const pause = 3 * time.Second
+
+// disturb pauses a process, and then kills it and starts it again.
+func (c *cluster) disturb(i int) error {
+	victim := c.processes[i]
+	victim.Signal(syscall.SIGSTOP)
+	err := c.Pass(context.Background(), pause)
+	victim.Signal(syscall.SIGCONT)
+	if err := errors.Join(err, c.Pass(context.Background(), time.Second)); err != nil {
+		return err
+	}
+	if c.mistakes() > 0 {
+		return errMistakes
+	}
+	victim.Kill()
+	c.processes[i] = nil
+	if err := c.await(victim.name+" has failed", func(p *process) bool { return p.last(victim.name) == "failed" }); err != nil {
+		return err
+	}
+	c.kills += len(c.processes) - 1
+	return c.start(i, victim.program)
+}
+
+var errMistakes = errors.New("processes that left or run were reported as failed")
+
+// mistakes returns the number of wrong reports of failures.
+func (c *cluster) mistakes() int {
+	failed := 0
+	for _, p := range c.all {
+		for _, member := range c.processes {
+			failed += p.count("failed " + member.name)
+		}
+	}
+	return failed - c.kills
 }
 
 // patience is the maximum time for a step.

@@ -7,6 +7,8 @@ package main
 import (
 	"bufio"
 	"context"
+	"crypto/tls"
+	"crypto/x509"
 	"errors"
 	"flag"
 	"fmt"
@@ -16,7 +18,20 @@ import (
 
 	"github.com/swim-go/swim"
 	"github.com/swim-go/swim/security"
+	"github.com/swim-go/swim/transport"
 )
+
+type listener func(bind string, certificates *tls.Config) (swim.Transport, error)
+
+// transports has all but the default, by their names for -transport.
+var transports = map[string]listener{
+	"tcp": func(bind string, _ *tls.Config) (swim.Transport, error) {
+		return transport.ListenTCP(transport.TCPConfig{Bind: bind})
+	},
+	"tls": func(bind string, certificates *tls.Config) (swim.Transport, error) {
+		return transport.ListenTLS(transport.TLSConfig{TCPConfig: transport.TCPConfig{Bind: bind}, TLS: certificates})
+	},
+}
 
 func main() {
 	cfg := swim.Config{
@@ -31,10 +46,17 @@ func main() {
 	flag.StringVar(&cfg.Bind, "bind", "127.0.0.1:0", "the address to listen on")
 	flag.StringVar(&cfg.Snapshot, "snapshot", "", "the snapshot file")
 	keyFile := flag.String("keys", "", "the key file; without one, messages are not sealed")
+	over := flag.String("transport", "", "the transport; by default UDP")
+	pem := flag.String("certificate", "", "the file with the key, its certificate and the authority, for -transport")
 	flag.Parse()
 	cfg.Seeds = flag.Args()
 	if *keyFile != "" {
 		cfg.Sealer = security.NewSealer(keyring(*keyFile))
+	}
+	if *over != "" {
+		t, err := transports[*over](cfg.Bind, certificates(*pem))
+		check(err)
+		cfg.Bind, cfg.Transport = "", t
 	}
 	node, err := swim.Start(cfg)
 	check(err)
@@ -47,6 +69,16 @@ func main() {
 	check(node.Leave(context.Background()))
 	lines.Scan()
 	check(node.Close())
+}
+
+func certificates(path string) *tls.Config {
+	text, err := os.ReadFile(path)
+	check(err)
+	own, err := tls.X509KeyPair(text, text)
+	check(err)
+	roots := x509.NewCertPool()
+	roots.AppendCertsFromPEM(text)
+	return &tls.Config{Certificates: []tls.Certificate{own}, RootCAs: roots}
 }
 
 // keyring loads or creates a key file. It also saves it, so that the next

@@ -79,11 +79,15 @@ func (n *pipes) config(addr string) TCPConfig {
 	return TCPConfig{Listener: n.listeners[addr], Dial: n.dial}
 }
 
-func (n *pipes) dial(_ context.Context, _, addr string) (net.Conn, error) {
+func (n *pipes) dial(ctx context.Context, _, addr string) (net.Conn, error) {
 	near, far := net.Pipe()
 	remote := func() net.Addr { return n.remote }
-	n.listeners[addr].conns <- oddConn{far, remote, n.close}
-	return oddConn{near, remote, n.close}, nil
+	select {
+	case n.listeners[addr].conns <- oddConn{far, remote, n.close}:
+		return oddConn{near, remote, n.close}, nil
+	case <-ctx.Done():
+		return nil, ctx.Err()
+	}
 }
 
 func listenForeign(t testing.TB, c TCPConfig) *TCP {

@@ -62,6 +62,15 @@ func readPreamble(r io.Reader) (kind byte, err error) {
 	return kind, nil
 }
 
+// readAcceptance reads the answer to the preamble forPackets.
+func readAcceptance(r io.Reader) error {
+	kind, err := readPreamble(r)
+	if err == nil && kind != packetsAccepted {
+		err = fmt.Errorf("%w: it begins with a question", errPreamble)
+	}
+	return err
+}
+
 // appendFrame appends the frame of a packet.
 func appendFrame(dst, p []byte) []byte {
 	return append(appendHead(dst, uint16(len(p))), p...)

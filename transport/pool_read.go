@@ -3,7 +3,6 @@ package transport
 import (
 	"context"
 	"errors"
-	"fmt"
 	"os"
 	"time"
 )
@@ -19,13 +18,9 @@ var (
 // has sent its preamble.
 func (s *session) read(c *carrier) (reached bool, err error) {
 	in := newFrames(c)
-	if s.dialed {
+	if s.dialed && !s.begun {
 		_ = c.raw.SetReadDeadline(time.Now().Add(s.t.config.Timeout))
-		kind, err := readPreamble(in.r)
-		if err == nil && kind != packetsAccepted {
-			err = fmt.Errorf("%w: it begins with a question", errPreamble)
-		}
-		if err != nil {
+		if err := readAcceptance(in.r); err != nil {
 			return false, err
 		}
 		s.t.counters.opened.Add(1)
@@ -156,6 +151,8 @@ func (s *session) markHeard(packet bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.heard = s.t.now()
+	s.measureTrip(packet)
+	s.forgetUnanswered()
 	s.echoAt = 0
 	if packet {
 		s.used, s.spoke = s.heard, true

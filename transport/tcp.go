@@ -24,6 +24,10 @@ const arrivedPackets = 256
 // after an error. Packets that a peer does not accept in time are dropped, so a
 // slow or dead peer does not delay the others.
 //
+// A firewall may forget a connection. If one is reset, or stays silent for at
+// least 100 ms while the peer answers a new one, the packets without a response
+// are sent once more over a new connection.
+//
 // Responses use the connection of their request. The address of a sender is
 // therefore the one that was dialed, or the address and port that the peer's
 // connection comes from. The latter is valid as long as the connection; later

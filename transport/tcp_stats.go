@@ -82,7 +82,7 @@ func (t *TCP) ended(peer string, err error) {
 		c.unrecognized.Add(1)
 	case errors.Is(err, errFrame):
 		c.malformed.Add(1)
-	case errors.Is(err, os.ErrDeadlineExceeded), errors.Is(err, errSilent):
+	case errors.Is(err, os.ErrDeadlineExceeded), errors.Is(err, errSilent), errors.Is(err, errReplaced):
 		c.timedOut.Add(1)
 	case errors.Is(err, errUnverified):
 		c.unverified.Add(1)

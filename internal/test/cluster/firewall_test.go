@@ -121,3 +121,34 @@ func TestPauseOverTLSWithOwnDial(t *testing.T) {
 		wantNoEvents(t, heard, swim.EventFailed)
 	})
 }
+
+// New connections work all the time. Without a suspicion, no node loses the
+// Majority.
+func TestFirewallThatForgetsRaisesNoSuspicion(t *testing.T) {
+	testenv.Long(t)
+	for _, c := range testenv.Sample([]struct {
+		size   int
+		delay  time.Duration
+		resets bool
+	}{
+		{3, time.Millisecond, false},
+		{2, time.Millisecond, false},
+		{2, time.Millisecond, true},
+		{5, time.Millisecond, true},
+		{5, 30 * time.Millisecond, false},
+		{5, 30 * time.Millisecond, true},
+		{12, time.Millisecond, false},
+	}) {
+		t.Run(fmt.Sprintf("%+v", c), func(t *testing.T) {
+			testenv.Virtual(t, func(t *testing.T) {
+				f := &firewall{resets: c.resets}
+				_, heard := f.cluster(t, c.size, c.delay)
+				for range 3 {
+					f.forget()
+					time.Sleep(7300 * time.Millisecond)
+				}
+				wantNoEvents(t, heard, swim.EventSuspected)
+			})
+		})
+	}
+}

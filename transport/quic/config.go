@@ -14,7 +14,7 @@ import (
 // Config configures a [Transport]. TLS is required; other zero fields have their
 // defaults.
 type Config struct {
-	// Bind is the UDP address to listen on: "ip:port", "host:port", or
+	// Bind is the address to listen on: "ip:port", "host:port", or
 	// ":port" for all addresses. Port 0 selects a free one. Default:
 	// 127.0.0.1:7946, or a free port of 127.0.0.1 if that one is taken.
 	// Templates are not allowed. For all addresses, the one to announce is
@@ -55,13 +55,13 @@ type Config struct {
 	Timeout time.Duration
 	// TCPStreams also listens on the TCP port with the same number, and
 	// carries streams there, over TLS with the same certificates and checks.
-	// Then a node finds a kill within milliseconds, and tells a vanished host
-	// from a paused process. Packets stay on QUIC.
+	// Then a node finds a kill in 0.1 s instead of seconds, and tells a
+	// vanished host from a paused process. Packets stay on QUIC.
 	//
 	// Streams use QUIC to a peer that lacks the option, or whose TCP port
 	// cannot be reached, so members can differ. MaxConnections does not count
 	// TCP streams: the Limits of the node apply to them, and the defaults of
-	// transport.TCPConfig to their handshakes.
+	// transport.TCPConfig to their handshakes. Default false.
 	TCPStreams bool
 }
 

@@ -6,11 +6,13 @@
 // in the repository says when to choose it, and which firewall rules it needs.
 //
 // No kernel closes QUIC connections after a kill, or accepts them during a
-// pause. So if a peer acknowledges nothing for 100 ms and four round trips, the
-// transport sends a byte to its port from a temporary one, and takes an ICMP
-// "port unreachable" for the end of the process. Without that error, which
-// package net hides on Windows, an ended process looks paused, as a vanished
-// host always does.
+// pause. With UDP alone, a kill shows only in the ICMP "port unreachable" for a
+// later packet, so a node finds it in 2 to 4 s. Without that error, which
+// firewalls may drop and package net hides on Windows, an ended process looks
+// paused, as a vanished host always does. A node then needs 6 to 7 s.
+//
+// [Config.TCPStreams] also opens the TCP port with the same number. A node then
+// finds a kill in 0.1 s and a vanished host in 3 s, as over transport.TLS.
 //
 // A packet of up to about 1,150 bytes is one datagram. A larger one uses a
 // stream, and may wait for another large one. There is no session resumption and

@@ -118,7 +118,7 @@ func (t *Transport) portOf(addr netip.AddrPort) (*conn, portState) {
 	return c, c.port
 }
 
-// notePort records whether a stream has used the TCP port of an address.
+// notePort records what a stream has found of the TCP port. c may be nil.
 func (t *Transport) notePort(c *conn, state portState) {
 	t.mu.Lock()
 	defer t.mu.Unlock()

@@ -12,22 +12,21 @@ import (
 
 const (
 	// justEnded is the time after the end of a TCP stream in which a failure of
-	// its port is that of the same process. Later, another process may have the
-	// address, and lack the option.
-	justEnded = 250 * time.Millisecond
+	// its port is reported. A node collects the proof of a kill for that long.
+	// Later, another process may have the address, and lack the option.
+	justEnded = time.Second
 	// restartWait is the time in which such a process can show itself even so.
-	// It delays each dial that proves a kill.
+	// It takes at least as long to start, so the first dials do not wait.
 	restartWait = 25 * time.Millisecond
 )
 
 // dialEither opens a stream over TCP if the peer has that port, or else over QUIC.
 func (t *Transport) dialEither(ctx context.Context, addr netip.AddrPort) (net.Conn, error) {
-	began := time.Now()
 	c, state := t.portOf(addr)
 	if state != portOpen {
 		t.presumeAccepted(ctx, addr)
 	}
-	if c == nil && !t.hasJustEnded(addr, began) {
+	if c == nil && t.sinceEnd(addr) >= justEnded {
 		if _, err := t.connTo(ctx, addr); err != nil {
 			return nil, err
 		}
@@ -42,9 +41,8 @@ func (t *Transport) dialEither(ctx context.Context, addr netip.AddrPort) (net.Co
 // race dials the TCP port, and QUIC too if that fails or is slow. c is the
 // connection to the peer, or nil. The caller ends ctx afterwards.
 func (t *Transport) race(ctx context.Context, addr netip.AddrPort, c *conn) (net.Conn, error) {
-	began := time.Now()
 	deadline, _ := ctx.Deadline()
-	fallback := time.NewTimer(min(t.config.retryTime(), deadline.Sub(began)/2))
+	fallback := time.NewTimer(min(t.config.retryTime(), time.Until(deadline)/2))
 	defer fallback.Stop()
 	var (
 		overTCP, overQUIC <-chan opened
@@ -59,10 +57,15 @@ func (t *Transport) race(ctx context.Context, addr netip.AddrPort, c *conn) (net
 				t.notePort(c, portOpen)
 				return o.stream, nil
 			}
+			switch since := t.sinceEnd(addr); {
+			case since < restartWait:
+				return nil, tcpErr
+			case since < justEnded:
+				t.seekSuccessor(addr)
+			}
 			if !isUnreachable(tcpErr) { // the host is up, and the process may lack the port
 				t.presumeAccepted(ctx, addr)
 			}
-			t.seekSuccessor(addr, began)
 			fallback.Reset(0)
 			giveUp = time.After(restartWait)
 		case <-fallback.C:
@@ -77,7 +80,7 @@ func (t *Transport) race(ctx context.Context, addr netip.AddrPort, c *conn) (net
 				return o.stream, nil
 			}
 		case <-giveUp:
-			if t.hasJustEnded(addr, began) && !t.Connecting(addr.String()) {
+			if t.sinceEnd(addr) < justEnded && !t.Connecting(addr.String()) {
 				return nil, tcpErr
 			}
 		case <-ctx.Done():
@@ -125,24 +128,21 @@ func (t *Transport) dialTCP(ctx context.Context, addr netip.AddrPort, c *conn) (
 	return s, nil
 }
 
-// hasJustEnded reports whether a TCP stream to an address has ended shortly
-// before a time or since, and no process has made a connection after that.
-func (t *Transport) hasJustEnded(addr netip.AddrPort, at time.Time) bool {
+// sinceEnd returns the time since a TCP stream to an address has ended. It is
+// very long if none has, or if a process has made a connection since.
+func (t *Transport) sinceEnd(addr netip.AddrPort) time.Duration {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	return at.Sub(t.tcp.ends[addr]) < justEnded
+	return time.Since(t.tcp.ends[addr])
 }
 
-// seekSuccessor dials an address of which the TCP port has failed, since a new
-// process does not respond on the connection of its predecessor.
-func (t *Transport) seekSuccessor(addr netip.AddrPort, began time.Time) {
-	if !t.hasJustEnded(addr, began) {
-		return
-	}
+// seekSuccessor dials an address, since a new process does not respond on the
+// connection of its predecessor.
+func (t *Transport) seekSuccessor(addr netip.AddrPort) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if !t.closed() {
-		t.dial(addr, restartWait)
+		t.dial(addr, leastPatience)
 	}
 }
 

@@ -148,6 +148,12 @@ func TestKillIsRefusedOverTCP(t *testing.T) {
 		defer a.mu.Unlock()
 		a.tcp.ends[addr] = a.tcp.ends[addr].Add(d)
 	}
+	if hunting() { // a node without other members waits that long
+		moveEnd(-700 * time.Millisecond)
+		if _, err := dialStream(t, a, b.Addr()); !errors.Is(err, syscall.ECONNREFUSED) {
+			t.Errorf("a late DialStream: %v, want a refusal", err)
+		}
+	}
 	moveEnd(patience) // a stall of the machine must not outlast justEnded
 	if _, err := dialStream(t, a, b.Addr()); !errors.Is(err, syscall.ECONNREFUSED) {
 		t.Errorf("DialStream: %v, want a refusal", err)

@@ -23,10 +23,11 @@ const (
 // dialEither opens a stream over TCP if the peer has that port, or else over QUIC.
 func (t *Transport) dialEither(ctx context.Context, addr netip.AddrPort) (net.Conn, error) {
 	c, state := t.portOf(addr)
-	if state != portOpen {
+	known := state == portOpen || state == portUntested && t.sinceEnd(addr) < justEnded
+	if !known { // the silence of the port would say nothing about the host
 		t.presumeAccepted(ctx, addr)
 	}
-	if c == nil && t.sinceEnd(addr) >= justEnded {
+	if c == nil && !known {
 		if _, err := t.connTo(ctx, addr); err != nil {
 			return nil, err
 		}
@@ -57,14 +58,15 @@ func (t *Transport) race(ctx context.Context, addr netip.AddrPort, c *conn) (net
 				t.notePort(c, portOpen)
 				return o.stream, nil
 			}
+			if !isUnreachable(tcpErr) { // the host is up, and its process may lack the port
+				t.notePort(c, portUntested)
+				t.presumeAccepted(ctx, addr)
+			}
 			switch since := t.sinceEnd(addr); {
 			case since < restartWait:
 				return nil, tcpErr
 			case since < justEnded:
 				t.seekSuccessor(addr)
-			}
-			if !isUnreachable(tcpErr) { // the host is up, and the process may lack the port
-				t.presumeAccepted(ctx, addr)
 			}
 			fallback.Reset(0)
 			giveUp = time.After(restartWait)

@@ -162,6 +162,22 @@ func TestKillIsRefusedOverTCP(t *testing.T) {
 	if !looksPaused(t, a, b.Addr()) {
 		t.Error("later, the refusal still counts: a paused successor without the option would fail")
 	}
+	if c, state := a.portOf(addr); c != nil && state == portOpen {
+		t.Error("the silence of the port would count against a successor")
+	}
+}
+
+func TestOpenPortIsNotPresumedToAccept(t *testing.T) {
+	t.Parallel()
+	a, b := listen(t, "a", withTCP, patient), listen(t, "b", withTCP)
+	deliver(t, a, b, "hello")
+	awaitPort(t, a, b.Addr(), portOpen)
+	trace := &httptrace.ClientTrace{ConnectDone: func(network, _ string, _ error) {
+		if network != "tcp" {
+			t.Error("a vanished host would look paused")
+		}
+	}}
+	must(a.DialStream(httptrace.WithClientTrace(t.Context(), trace), b.Addr()))
 }
 
 func TestPausedPeerWithoutTCPKeepsItsGrace(t *testing.T) {

@@ -94,7 +94,7 @@ func (t *Transport) runDial(ctx context.Context, d *dial, pause time.Duration) {
 	time.Sleep(pause)
 	ctx, cancel := context.WithTimeout(ctx, t.config.Timeout)
 	defer cancel()
-	defer time.AfterFunc(leastPatience, func() { t.knock(d.addr) }).Stop()
+	defer time.AfterFunc(leastPatience, func() { t.seekRefusal(d.addr) }).Stop()
 	c, err := t.connect(ctx, d)
 	err = explain(err)
 	t.report(d.addr.String(), err)

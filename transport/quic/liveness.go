@@ -134,7 +134,7 @@ func (c *conn) check() {
 	if !c.overdue && silence >= c.patience() {
 		c.overdue = true
 		c.ping(now) // a stream that waits for its reader has sent nothing
-		go t.knock(c.addr)
+		t.seekRefusal(c.addr)
 	}
 	if !c.stalled && silence >= stallFactor*c.patience() {
 		if c.stalled = true; t.current(c.addr) == c {

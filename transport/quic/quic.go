@@ -120,7 +120,7 @@ func Listen(c Config) (*Transport, error) {
 		conns: make(map[netip.AddrPort][]*conn), dials: make(map[netip.AddrPort]*dial),
 		failures: make(map[netip.AddrPort]failure), handshakes: make(map[netip.Prefix]int),
 	}
-	t.socket = newSocket(socket, t.noteRefusal)
+	t.socket = newSocket(socket, t.checkRefusal)
 	t.notePacket, t.noteStream, t.untrack = transport.TrackIdentities(t)
 	t.settings = t.config.settings()
 	t.closing, t.end = context.WithCancel(context.Background())

@@ -3,9 +3,11 @@ package quic
 import (
 	"context"
 	"errors"
+	"hash/maphash"
 	"net"
 	"net/netip"
 	"slices"
+	"sync/atomic"
 	"syscall"
 	"time"
 )
@@ -27,14 +29,65 @@ const (
 	knockTries = 3
 )
 
-// noteRefusal handles the refusal of a packet to an address. quoted is the
-// beginning of that packet, and may be empty.
+// checkRefusal handles a refusal that the socket reports. quoted is the beginning
+// of the refused packet. Any host can forge a refusal, so it counts only if the
+// socket has sent those bytes. Some systems quote too few, and get a knock.
+func (t *Transport) checkRefusal(addr netip.AddrPort, quoted []byte) {
+	const longHeader = 0x80 // of the packets of a handshake
+	if t.socket.heads.has(addr, quoted) {
+		t.noteRefusal(addr, quoted[0]&longHeader != 0)
+		return
+	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if (t.dials[addr] != nil || t.conns[addr] != nil) && t.knocks.Load() < maxKnocks {
+		go t.knock(addr)
+	}
+}
+
+const (
+	// headBytes of a packet include a connection ID, which is random.
+	headBytes = 16
+	// maxHeads is the maximum number of packets of which a refusal counts.
+	maxHeads = 1024
+)
+
+// heads has a hash of the receiver and the beginning of each recent packet. A
+// later packet replaces a random one.
+type heads [maxHeads]atomic.Uint64
+
+var headSeed = maphash.MakeSeed()
+
+func hashHead(to netip.AddrPort, p []byte) uint64 {
+	type head struct {
+		ip    [16]byte
+		port  uint16
+		bytes [headBytes]byte
+	}
+	return maphash.Comparable(headSeed, head{to.Addr().As16(), to.Port(), [headBytes]byte(p)})
+}
+
+func (h *heads) add(to netip.AddrPort, p []byte) {
+	if len(p) >= headBytes {
+		hash := hashHead(to, p)
+		h[hash%maxHeads].Store(hash)
+	}
+}
+
+func (h *heads) has(to netip.AddrPort, p []byte) bool {
+	if len(p) < headBytes {
+		return false
+	}
+	hash := hashHead(to, p)
+	return h[hash%maxHeads].Load() == hash
+}
+
+// noteRefusal handles a closed port. ofDial is false if the refused packet was
+// that of a connection, and so may be older than the dial.
 //
 // A dial ends at once. A connection ends only if it also stays silent, since a
 // firewall may reject single packets.
-func (t *Transport) noteRefusal(addr netip.AddrPort, quoted []byte) {
-	const longHeader = 0x80 // of the packets of a handshake
-	ofDial := len(quoted) == 0 || quoted[0]&longHeader != 0
+func (t *Transport) noteRefusal(addr netip.AddrPort, ofDial bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	now := time.Now()
@@ -72,12 +125,16 @@ func (t *Transport) lastRefusal(addr netip.AddrPort) time.Time {
 	return time.Time{}
 }
 
-// knock asks for a refusal where the socket reports none. It sends a byte that
-// QUIC ignores from a connected socket, which gets the errors on most systems.
-func (t *Transport) knock(addr netip.AddrPort) {
-	if t.socket.hearsErrors {
-		return
+// seekRefusal knocks at a silent address, unless the socket gets refusals anyway.
+func (t *Transport) seekRefusal(addr netip.AddrPort) {
+	if !t.socket.hearsErrors {
+		go t.knock(addr)
 	}
+}
+
+// knock sends a byte that QUIC ignores from a connected socket, which gets ICMP
+// errors on most systems. Its random port makes them hard to forge.
+func (t *Transport) knock(addr netip.AddrPort) {
 	defer t.knocks.Add(-1)
 	if t.knocks.Add(1) > maxKnocks {
 		return
@@ -101,6 +158,6 @@ func (t *Transport) knock(addr netip.AddrPort) {
 		}
 	}
 	if errors.Is(err, syscall.ECONNREFUSED) {
-		t.noteRefusal(addr, nil)
+		t.noteRefusal(addr, true)
 	}
 }

@@ -35,6 +35,7 @@ type socket struct {
 
 	hearsErrors bool // it gets ICMP errors, and calls refused for a closed port
 	refused     func(to netip.AddrPort, quoted []byte)
+	heads       heads
 
 	unsent, unread atomic.Uint64
 	lastFailure    atomic.Pointer[sendFailure]
@@ -53,6 +54,7 @@ func newSocket(c *net.UDPConn, refused func(to netip.AddrPort, quoted []byte)) *
 }
 
 func (s *socket) WriteTo(p []byte, to net.Addr) (int, error) {
+	s.heads.add(addrPort(to), p)
 	for try := 1; ; try++ {
 		if _, err := s.UDPConn.WriteTo(p, to); !s.takeErrors(err) || try == sendTries {
 			return len(p), s.sent(to, nil, err)
@@ -61,6 +63,7 @@ func (s *socket) WriteTo(p []byte, to net.Addr) (int, error) {
 }
 
 func (s *socket) WriteMsgUDP(p, oob []byte, to *net.UDPAddr) (n, oobn int, err error) {
+	s.heads.add(addrPort(to), p)
 	for try := 1; ; try++ {
 		if _, _, err := s.UDPConn.WriteMsgUDP(p, oob, to); !s.takeErrors(err) || try == sendTries {
 			return len(p), len(oob), s.sent(to, oob, err)

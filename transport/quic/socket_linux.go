@@ -43,7 +43,7 @@ func (s *socket) takeErrors(err error) (earlier bool) {
 		return false
 	}
 	s.control(func(fd int) {
-		var quoted [1]byte
+		var quoted [headBytes]byte
 		var oob [256]byte
 		for range maxErrorsAtOnce {
 			n, oobn, _, to, err := syscall.Recvmsg(fd, quoted[:], oob[:], syscall.MSG_ERRQUEUE|syscall.MSG_DONTWAIT)

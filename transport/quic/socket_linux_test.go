@@ -9,6 +9,7 @@ import (
 	"net/netip"
 	"os"
 	"os/exec"
+	"slices"
 	"strconv"
 	"strings"
 	"syscall"
@@ -96,7 +97,7 @@ func TestLossAtTheSender(t *testing.T) {
 func rationedPort(t *testing.T, from *Transport, addr string) {
 	local := must(net.ResolveUDPAddr("udp", addr))
 	port := must(net.DialUDP("udp", local, local))
-	must(from.socket.WriteTo([]byte{0}, local))
+	must(from.socket.WriteTo(make([]byte, headBytes), local))
 	_ = port.Close()
 	silentSocket(t, addr)
 }
@@ -133,9 +134,28 @@ func TestRefusalDoesNotEndALivingConnection(t *testing.T) {
 	a, b := listen(t, "a"), listen(t, "b")
 	pipe(t, a, b)
 	c := currentOf(a, b.Addr())
-	a.noteRefusal(c.addr, nil)
+	a.noteRefusal(c.addr, false)
 	if <-time.After(stallFactor * leastPatience); c.hasEnded() {
 		t.Error("one rejected packet has ended the connection")
+	}
+}
+
+func TestRefusalHasToQuoteAPacket(t *testing.T) {
+	t.Parallel()
+	a, port := listen(t, "a", patient), silentSocket(t, "127.0.0.1:0")
+	addr, sent := addrPort(port.LocalAddr()), make([]byte, 2048)
+	write(t, a, addr.String(), "hello")
+	must(port.Read(sent))
+	other := slices.Clone(sent)
+	other[headBytes-1]++
+	for _, quoted := range [][]byte{nil, other} {
+		if a.checkRefusal(addr, quoted); a.Stats().Dials != 1 {
+			t.Fatalf("a refusal of %d wrong bytes has ended the dial", len(quoted))
+		}
+	}
+	await(t, "it knocks", func() bool { return must(port.Read(other)) == 1 })
+	if a.checkRefusal(addr, sent); a.Stats().Dials != 0 {
+		t.Error("a true refusal has not ended the dial")
 	}
 }
 

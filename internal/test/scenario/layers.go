@@ -7,7 +7,6 @@ import (
 	"maps"
 	"math/rand/v2"
 	"net"
-	"net/http/httptrace"
 	"net/netip"
 	"slices"
 	"strconv"
@@ -106,14 +105,8 @@ func (l listener) Addr() net.Addr {
 	return net.TCPAddrFromAddrPort(netip.MustParseAddrPort(l.socket.Addr()))
 }
 
-// dialTCP reports its result as a net.Dialer does. Without that report, a paused
-// process behind TLS looks like a vanished host.
-func (s *socket) dialTCP(ctx context.Context, network, to string) (net.Conn, error) {
-	c, err := s.DialStream(ctx, to)
-	if trace := httptrace.ContextClientTrace(ctx); trace != nil && trace.ConnectDone != nil {
-		trace.ConnectDone(network, to, err)
-	}
-	return c, err
+func (s *socket) dialTCP(ctx context.Context, _, to string) (net.Conn, error) {
+	return s.DialStream(ctx, to)
 }
 
 // zoned derives three zones from the names, since plans use the metadata.

@@ -1,6 +1,10 @@
 package scenario
 
-import "time"
+import (
+	"time"
+
+	"github.com/swim-go/swim"
+)
 
 // bounds has the figures of the promises that depend on the layers.
 type bounds struct {
@@ -9,10 +13,13 @@ type bounds struct {
 
 	majorityLimit time.Duration
 	pauseLimit    time.Duration
-	// goneLimit needs good links and a second accuser, which a pair lacks.
+	// goneLimit needs good links and a second member as a relay.
 	goneLimit, goneLimitBlocked time.Duration
-	metaLimit                   time.Duration
-	deliveryLimit               time.Duration // for a broadcast or a message in a calm cluster
+	aloneLimit                  time.Duration
+	// pairLimit needs good local health, which decides the length of a probe.
+	pairLimit, pairLimitSlow time.Duration
+	metaLimit                time.Duration
+	deliveryLimit            time.Duration // for a broadcast or a message in a calm cluster
 	// agreeLimit is the time for the views to agree, after the last step and
 	// after the last delayed return.
 	agreeLimit  time.Duration
@@ -38,7 +45,7 @@ func (l layers) bounds() bounds {
 	b := bounds{
 		period: s, majorityLimit: 10 * s, pauseLimit: pauseGrace, goneLimit: 30 * s, goneLimitBlocked: 60 * s,
 		metaLimit: s, deliveryLimit: 10 * s, agreeLimit: 60 * s, returnLimit: 300 * s, aftermath: 30 * s,
-		usableDelay: s / 20, idleLimit: 4,
+		usableDelay: s / 20, idleLimit: 4, aloneLimit: 35 * s, pairLimit: 7 * s, pairLimitSlow: 12 * s,
 	}
 	switch l["timing"] {
 	case "wan":
@@ -51,5 +58,16 @@ func (l layers) bounds() bounds {
 	if l["transport"] == "packets" { // the grace needs a stream that the host accepts
 		b.pauseLimit = min(pauseGrace, b.majorityLimit/10)
 	}
+	return b
+}
+
+// bounds returns the figures for the layers and the PauseGrace of a plan.
+func (p *plan) bounds() bounds {
+	var cfg swim.Config
+	for _, setting := range p.settings {
+		set(&cfg, setting)
+	}
+	b, longer := p.layers.bounds(), max(cfg.Timing.PauseGrace-pauseGrace, 0)
+	b.pairLimit, b.pairLimitSlow = b.pairLimit+longer, b.pairLimitSlow+longer
 	return b
 }

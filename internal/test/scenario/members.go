@@ -159,7 +159,7 @@ func goneIsDropped(h *history) string {
 					continue
 				}
 				if limit == h.goneLimit && !slices.ContainsFunc(h.processes, func(q *record) bool { return q != p && sides.same(p, q) && p.knew(q, from) }) {
-					continue // it has no second accuser
+					continue // it has no relay
 				}
 				for _, q := range h.processes {
 					if sides.same(p, q) {
@@ -179,6 +179,57 @@ func goneIsDropped(h *history) string {
 		}
 	}
 	return ""
+}
+
+// aloneIsKnown checks the bounds for a node without contact to any other one.
+// In a pair, the time begins with the last message that can have arrived.
+func aloneIsKnown(h *history) string {
+	for _, ph := range h.phases {
+		pairLimit := h.pairLimitSlow
+		if h.calm(ph.at-1, ph.at-1, good) {
+			pairLimit = h.pairLimit
+		}
+		for _, p := range ph.up {
+			alone := func(ph *phase) bool {
+				return !slices.ContainsFunc(ph.up, func(q *record) bool { return q != p && ph.sides.same(p, q) })
+			}
+			unheard := func(ph *phase) bool {
+				return !slices.ContainsFunc(ph.up, func(q *record) bool {
+					l := ph.links[q.place][p.place]
+					return q != p && (!l.noPackets || !l.noStreams)
+				})
+			}
+			if q := h.keeps(p, ph.at, h.aloneLimit, alone); q != nil {
+				return fmt.Sprintf("at %v, %v lists %v, and has been alone for %v", round(ph.at+h.aloneLimit), p, q, h.aloneLimit)
+			}
+			if q := h.keeps(p, ph.at, pairLimit, unheard); q != nil && h.isPair(p, q, ph.at+pairLimit) {
+				return fmt.Sprintf("at %v, %v lists its only peer %v, which has been silent for %v", round(ph.at+pairLimit), p, q, pairLimit)
+			}
+		}
+	}
+	return ""
+}
+
+// keeps returns a process that p has listed throughout a time in which p was up
+// and all phases met a condition, or nil.
+func (h *history) keeps(p *record, from, limit time.Duration, condition func(*phase) bool) *record {
+	to := from + limit
+	if to > h.end || !p.runs(from, to) || overlaps(p.pauses, from, to) || !h.always(from, to, condition) {
+		return nil
+	}
+	for _, q := range h.processes {
+		if q != p && slices.ContainsFunc(p.listings(q), func(s span) bool { return s.has(from) && s.has(to) }) {
+			return q
+		}
+	}
+	return nil
+}
+
+// isPair reports whether no process with a third name has started by a time.
+func (h *history) isPair(p, q *record, t time.Duration) bool {
+	return !slices.ContainsFunc(h.processes, func(third *record) bool {
+		return third.life.from <= t && third.name != p.name && third.name != q.name
+	})
 }
 
 // sideGrew reports whether p came into contact with a process during a time.

@@ -18,6 +18,7 @@ var promises = []promise{
 	{"no-false-failure", noFalseFailure},
 	{"pause-is-no-failure", pauseIsNoFailure},
 	{"gone-is-dropped", goneIsDropped},
+	{"alone-is-known", aloneIsKnown},
 	{"leave-is-no-failure", leaveIsNoFailure},
 	{"failure-is-told", failureIsTold},
 	{"views-agree", func(h *history) string { return h.disagreement }},

@@ -55,6 +55,8 @@ var bugs = []bug{
 	{promise: "no-false-failure", plan: "nodes=3; 20s meta a=0", configure: silent(0, 10*time.Second)},
 	{promise: "pause-is-no-failure", plan: "nodes=3; 1s pause a=0 for=500ms", configure: silent(0, 10*time.Second)},
 	{promise: "gone-is-dropped", plan: "nodes=3; 1s vanish a=0", configure: func(_ int, cfg *swim.Config) { cfg.Timing.SuspicionMult = 30 }},
+	{promise: "alone-is-known", plan: "nodes=2; 1s vanish a=0", configure: func(_ int, cfg *swim.Config) { cfg.Timing.ProbeInterval = 2 * time.Second }},
+	{promise: "alone-is-known", plan: "nodes=3; 1s vanish a=0-1", configure: func(_ int, cfg *swim.Config) { cfg.Timing.ProbeInterval = 1300 * time.Millisecond }},
 	{promise: "leave-is-no-failure", plan: "nodes=3; 1s leave a=0", falsify: func(h *history) {
 		events := h.processes[1].events
 		events[slices.IndexFunc(events, func(e event) bool { return e.Kind == swim.EventLeft })].Kind = swim.EventFailed

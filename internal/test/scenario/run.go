@@ -59,7 +59,7 @@ type task struct {
 // execute runs a plan in a bubble of its own. Only one can run at a time: see
 // testenv.Virtual.
 func execute(t *testing.T, p plan, o options) (h *history) {
-	r := &run{options: o, plan: p, history: history{bounds: p.layers.bounds(), size: p.places}, places: make([]place, p.places)}
+	r := &run{options: o, plan: p, history: history{bounds: p.bounds(), size: p.places}, places: make([]place, p.places)}
 	h, r.waited = &r.history, make(map[*step]time.Duration)
 	defer func() {
 		// A bubble panics if goroutines remain, which the history has already.

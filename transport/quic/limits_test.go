@@ -106,15 +106,14 @@ func TestHandshakesOfAllHostsAreBounded(t *testing.T) {
 // connectSilently completes a TLS handshake from a new port. With hello, it also
 // waits until the connection is in use.
 func connectSilently(t *testing.T, to *Transport, hello bool) (*quicgo.Conn, func()) {
-	socket := must(net.ListenUDP("udp", &net.UDPAddr{IP: net.IPv4(127, 0, 0, 1)}))
-	client := &quicgo.Transport{Conn: socket}
+	client := &quicgo.Transport{Conn: silentSocket(t, "127.0.0.1:0")} // a closed port would end the connection
 	q := must(client.Dial(t.Context(), to.socket.LocalAddr(), clientConfig("mute"), nil))
 	if c := (&conn{transport: to, quic: q}); hello {
 		if err := errors.Join(c.writeHello(), c.readHello(t.Context())); err != nil {
 			t.Fatal(err)
 		}
 	}
-	return q, func() { _, _ = client.Close(), socket.Close() }
+	return q, func() { _ = client.Close() }
 }
 
 func TestConnectionWithoutHelloEnds(t *testing.T) {

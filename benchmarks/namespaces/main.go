@@ -164,7 +164,7 @@ func together[T fmt.Stringer](o *report.Options, trials []T, run func(T, *detect
 		defer c.Kill()
 		r := &rows{setting: t.String()}
 		if err := run(t, c, r); err != nil {
-			return r.all, fmt.Errorf("%v: %w", t, err)
+			return r.all, fmt.Errorf("%v: %s", t, strings.ReplaceAll(err.Error(), "\n", "\n    "))
 		}
 		return r.all, nil
 	})

@@ -79,7 +79,28 @@ func addChain(h *detect.Host, kind, hook, rules string) error {
 // nginx is the proxy of one node.
 type nginx struct {
 	*harness.Process
-	spec harness.Spec
+	spec    harness.Spec
+	pidFile string // written once it listens
+}
+
+// startProxies starts proxies, and waits until they listen.
+func (t *trial) startProxies(ctx context.Context, proxies ...*nginx) (err error) {
+	for _, n := range proxies {
+		_ = os.Remove(n.pidFile) // which a killed one leaves
+		if n.Process, err = t.Start(n.spec); err != nil {
+			return err
+		}
+	}
+	ctx, cancel := context.WithTimeout(ctx, time.Minute)
+	defer cancel()
+	for len(proxies) > 0 && err == nil {
+		if _, missing := os.Stat(proxies[0].pidFile); missing == nil {
+			proxies = proxies[1:]
+		} else {
+			err = t.Pass(ctx, 5*time.Millisecond)
+		}
+	}
+	return err
 }
 
 // nginxConfig needs a file for the process ID, and the body of a server. Root is
@@ -96,16 +117,15 @@ func (t *trial) addProxy(p *detect.Process, server string) error {
 		return err
 	}
 	// In a namespace of processes, the worker ends with its master.
-	n := &nginx{spec: harness.Spec{
+	n := &nginx{pidFile: dir + "/pid", spec: harness.Spec{
 		Name: "nginx of " + p.Name, Program: "nginx", Args: []string{"-e", "stderr", "-c", dir + "/config"},
 		Prefix: p.Host.Prefix(), Namespaces: harness.PIDs,
 	}}
 	t.proxies[p] = n
-	if err := os.WriteFile(dir+"/config", fmt.Appendf(nil, nginxConfig, dir+"/pid", server), 0o600); err != nil {
+	if err := os.WriteFile(dir+"/config", fmt.Appendf(nil, nginxConfig, n.pidFile, server), 0o600); err != nil {
 		return err
 	}
-	n.Process, err = t.Start(n.spec)
-	return err
+	return t.startProxies(context.Background(), n)
 }
 
 // restarts returns the restarts of proxies. The first is the likeliest to pass
@@ -120,10 +140,11 @@ func restarts() (all []fault) {
 // restart ends the proxies of up to n random nodes, and starts them again after
 // a gap. At SIGQUIT, nginx closes its listeners first and its connections later.
 func restart(name string, signal syscall.Signal, n int, gap time.Duration) fault {
-	return fault{fmt.Sprintf("the restart of %s with a gap of %v", name, gap), func(ctx context.Context, t *trial) (err error) {
+	return fault{fmt.Sprintf("the restart of %s with a gap of %v", name, gap), func(ctx context.Context, t *trial) error {
 		if err := t.Sometime(ctx); err != nil {
 			return err
 		}
+		begin := time.Now()
 		var proxies []*nginx
 		var old []*harness.Process
 		for _, i := range t.Rand.Perm(t.size)[:min(n, t.size)] {
@@ -131,12 +152,8 @@ func restart(name string, signal syscall.Signal, n int, gap time.Duration) fault
 			proxies, old = append(proxies, p), append(old, p.Process)
 			p.Signal(signal)
 		}
-		err = errors.Join(t.Stop(ctx, time.Minute, old...), t.Pass(ctx, gap))
-		for _, p := range proxies {
-			if err == nil {
-				p.Process, err = t.Start(p.spec)
-			}
-		}
+		err := errors.Join(t.Stop(ctx, time.Minute, old...), t.Pass(ctx, gap), t.startProxies(ctx, proxies...))
+		t.remark = fmt.Sprintf(", which was down for %v", time.Since(begin).Round(time.Millisecond))
 		return err
 	}}
 }

@@ -50,6 +50,7 @@ type trial struct {
 	*detect.Cluster
 	dir     string // for the files of the proxies
 	proxies map[*detect.Process]*nginx
+	remark  string // about the last fault, for errors
 	// trackers are the hosts that track connections.
 	trackers []*detect.Host
 }
@@ -116,18 +117,22 @@ func (t *trial) run(ctx context.Context, faults []fault, r *rows) error {
 			}
 		}
 		before := len(t.Mistakes)
+		t.remark = ""
 		err := f.do(ctx, t)
 		if err == nil {
 			_, err = t.Agree(ctx, quiet)
 		}
 		if len(t.Mistakes) > before && !t.unadvised {
-			errs = append(errs, fmt.Errorf("false failures after %s: %v", f.name, t.Mistakes[before:]))
+			errs = append(errs, fmt.Errorf("false failures after %s%s: %v", f.name, t.remark, t.Mistakes[before:]))
 		}
 		if err != nil {
 			return errors.Join(append(errs, fmt.Errorf("%s: %w", f.name, err))...)
 		}
 	}
 	before := len(t.Mistakes)
+	if err := t.Sometime(ctx); err != nil {
+		return errors.Join(append(errs, err)...)
+	}
 	took, err := t.Fail(ctx, t.Running[t.Rand.IntN(t.size)], detect.Kill)
 	r.add("false failures", float64(len(t.Mistakes)), "")
 	if len(t.Mistakes) > before {

@@ -208,15 +208,15 @@ func (w *worker) start() (_ node, err error) {
 	}
 	n, err := swim.Start(cfg)
 	if err == nil && w.Majority > 0 {
-		go pollMajority(n, w.Majority)
+		go watchMajority(n, w.Majority)
 	}
 	return swimNode{n}, err
 }
 
-// pollMajority polls, since a short suspicion may cause no event.
-func pollMajority(n *swim.Node, size int) {
+// watchMajority does not poll, since 50 processes that do would load the machine.
+func watchMajority(n *swim.Node, size int) {
 	had := false
-	for range time.Tick(20 * time.Millisecond) {
+	for range n.Events(context.Background()) {
 		has := n.Majority(size)
 		if had && !has {
 			tell(line{Kind: Minority})

@@ -50,7 +50,7 @@ const (
 
 const (
 	// minMeasured is the minimum number of members. Two are ended, and a
-	// failure needs two accusers.
+	// verdict needs an accuser and a relay.
 	minMeasured = 4
 	// maxVictims is the number of members that are killed, and of those that
 	// vanish, if that leaves half of the cluster. Otherwise it is 1.

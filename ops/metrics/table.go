@@ -74,7 +74,7 @@ var table = []metric{
 	count("looks_total", "Checks whether a member runs, after an idle stream to it ended.", func(s *swim.Stats) uint64 { return s.Protocol.Looks }),
 	count("crashes_total", "Ended processes that this node found by their streams.", func(s *swim.Stats) uint64 { return s.Protocol.Crashes }),
 	count("suspicions_expired_total", "Suspicions that ended in a failure.", func(s *swim.Stats) uint64 { return s.Protocol.SuspicionsExpired }),
-	count("verdicts_postponed_total", "Failures postponed because this node received nothing or was the only accuser.", func(s *swim.Stats) uint64 { return s.Protocol.FailuresPostponed }),
+	count("verdicts_postponed_total", "Failures postponed because of a pause, an overload or too few responses of relays.", func(s *swim.Stats) uint64 { return s.Protocol.FailuresPostponed }),
 	count("refutations_total", "Suspicions of this node that it refuted.", func(s *swim.Stats) uint64 { return s.Protocol.Refutations }),
 	count("name_conflicts_total", "Encounters with another process of the same name.", func(s *swim.Stats) uint64 { return s.Protocol.NameConflicts }),
 	split("member_changes_total", Counter, "Changes that this node saw, by kind.", "kind", changes),

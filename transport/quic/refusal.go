@@ -33,7 +33,6 @@ const (
 // of the refused packet. Any host can forge a refusal, so it counts only if the
 // socket has sent those bytes. Some systems quote too few, and get a knock.
 func (t *Transport) checkRefusal(addr netip.AddrPort, quoted []byte) {
-	const longHeader = 0x80 // of the packets of a handshake
 	if t.socket.heads.has(addr, quoted) {
 		t.noteRefusal(addr, quoted[0]&longHeader != 0)
 		return
@@ -46,8 +45,13 @@ func (t *Transport) checkRefusal(addr netip.AddrPort, quoted []byte) {
 }
 
 const (
-	// headBytes of a packet include a connection ID, which is random.
-	headBytes = 16
+	// headBytes of a packet reach past the connection ID that its receiver has
+	// chosen, to a random or encrypted part.
+	headBytes = 32
+	// longHeader marks the packets of a handshake. Those below leastInitial bytes
+	// begin no dial, and may only repeat what any host has sent.
+	longHeader   = 0x80
+	leastInitial = 1200
 	// maxHeads is the maximum number of packets of which a refusal counts.
 	maxHeads = 1024
 )
@@ -59,27 +63,25 @@ type heads [maxHeads]atomic.Uint64
 var headSeed = maphash.MakeSeed()
 
 func hashHead(to netip.AddrPort, p []byte) uint64 {
-	type head struct {
+	head := struct {
 		ip    [16]byte
 		port  uint16
 		bytes [headBytes]byte
-	}
-	return maphash.Comparable(headSeed, head{to.Addr().As16(), to.Port(), [headBytes]byte(p)})
+	}{ip: to.Addr().As16(), port: to.Port()}
+	copy(head.bytes[:], p)
+	return maphash.Comparable(headSeed, head)
 }
 
 func (h *heads) add(to netip.AddrPort, p []byte) {
-	if len(p) >= headBytes {
+	if len(p) >= leastInitial || len(p) > 0 && p[0]&longHeader == 0 {
 		hash := hashHead(to, p)
 		h[hash%maxHeads].Store(hash)
 	}
 }
 
 func (h *heads) has(to netip.AddrPort, p []byte) bool {
-	if len(p) < headBytes {
-		return false
-	}
 	hash := hashHead(to, p)
-	return h[hash%maxHeads].Load() == hash
+	return len(p) > 0 && h[hash%maxHeads].Load() == hash
 }
 
 // noteRefusal handles a closed port. ofDial is false if the refused packet was

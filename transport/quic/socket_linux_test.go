@@ -191,3 +191,22 @@ func TestKnockFindsAClosedPort(t *testing.T) {
 		t.Errorf("the dial has the result %v, want a refusal", d.err)
 	}
 }
+
+// The response to an unknown version repeats the connection IDs of the packet.
+func TestRefusalOfAnEchoDoesNotCount(t *testing.T) {
+	t.Parallel()
+	a, port := listen(t, "a", patient), silentSocket(t, "127.0.0.1:0")
+	addr, p := addrPort(port.LocalAddr()), make([]byte, 1200)
+	copy(p, "\xc0\x0a\x0a\x0a\x0a\x1401234567890123456789\x1401234567890123456789")
+	must(port.WriteTo(p, a.socket.LocalAddr()))
+	_ = port.SetDeadline(time.Now().Add(patience))
+	echo := p[:must(port.Read(p))]
+	write(t, a, addr.String(), "hello")
+	if a.checkRefusal(addr, echo); a.Stats().Dials != 1 {
+		t.Errorf("a refusal of %q has ended the dial", echo)
+	}
+	short := []byte("\x4001234567890123456789 is the ID of the receiver")
+	if a.socket.heads.add(addr, short); a.socket.heads.has(addr, short[:21]) {
+		t.Error("the connection ID is enough for a refusal")
+	}
+}

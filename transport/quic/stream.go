@@ -18,7 +18,8 @@ import (
 
 // DialStream opens a stream to an "ip:port", and returns when the peer has taken
 // it. The error wraps syscall.ECONNREFUSED if the host reports a closed UDP port,
-// or refuses TCP just after it has closed a stream of [Config.TCPStreams].
+// or refuses TCP just after it has closed a stream of [Config.TCPStreams]. Over
+// TCP, only the first Read shows that the peer has rejected this side.
 //
 // Streams also have the methods PeerIdentity() string, Expires() time.Time and
 // CloseWrite() error.
@@ -135,20 +136,24 @@ func (t *Transport) connTo(ctx context.Context, addr netip.AddrPort) (*conn, err
 	return nil, errSilent
 }
 
-// AcceptStream waits for the next stream of a peer.
+// AcceptStream waits for the next stream of a peer. After an error that does not
+// wrap [net.ErrClosed], it can be called again.
 func (t *Transport) AcceptStream() (net.Conn, error) {
 	if t.closed() {
 		return nil, errClosed
 	}
-	var overTCP <-chan net.Conn
+	var overTCP <-chan opened
 	if t.tcp != nil {
 		overTCP = t.tcp.incoming
 	}
 	select {
 	case s := <-t.backlog:
 		return t.noted(s), nil
-	case s := <-overTCP:
-		return t.noted(s), nil
+	case o := <-overTCP:
+		if o.err != nil {
+			return nil, o.err
+		}
+		return t.noted(o.stream), nil
 	case <-t.closing.Done():
 		return nil, errClosed
 	}

@@ -41,7 +41,7 @@ const (
 // *transport.TLS, because a node would take it for a wrapper then.
 type tcpPort struct {
 	tls      *transport.TLS
-	incoming chan net.Conn // unbuffered: the limits of tls hold the others
+	incoming chan opened // unbuffered: the limits of tls hold the others
 	// ends has the last time at which a peer's host has closed a stream of this
 	// side. Transport.mu guards it.
 	ends map[netip.AddrPort]time.Time
@@ -57,7 +57,7 @@ func listenTCP(c Config, udp net.Addr) (*tcpPort, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &tcpPort{tls: streams, incoming: make(chan net.Conn), ends: make(map[netip.AddrPort]time.Time)}, nil
+	return &tcpPort{tls: streams, incoming: make(chan opened), ends: make(map[netip.AddrPort]time.Time)}, nil
 }
 
 // withoutProtocols returns a copy of c without NextProtos, in which members may
@@ -68,15 +68,18 @@ func withoutProtocols(c *tls.Config) *tls.Config {
 	return c
 }
 
-// acceptTCP passes the streams of the TCP port to AcceptStream.
+// acceptTCP passes the streams of the TCP port to AcceptStream, and also its
+// errors, such as a lack of file descriptors, which a node logs.
 func (t *Transport) acceptTCP() {
 	for {
-		raw, err := t.tcp.tls.AcceptStream()
-		if err != nil { // only after Close
+		s, err := t.tcp.tls.AcceptStream()
+		if errors.Is(err, net.ErrClosed) {
 			return
+		} else if err == nil {
+			s = t.newTCPStream(s, netip.AddrPort{})
 		}
 		select {
-		case t.tcp.incoming <- t.newTCPStream(raw, netip.AddrPort{}):
+		case t.tcp.incoming <- opened{s, err}:
 		case <-t.closing.Done():
 		}
 	}

@@ -77,7 +77,9 @@ func (t *Transport) race(ctx context.Context, addr netip.AddrPort, c *conn) (net
 		case o := <-overQUIC:
 			if quicErr = o.err; quicErr == nil {
 				if o.stream.(*stream).conn == c {
-					t.notePort(c, portBlocked)
+					if t.notePort(c, portBlocked); tcpErr == nil {
+						go t.retryTCP(c)
+					}
 				}
 				return o.stream, nil
 			}
@@ -92,7 +94,18 @@ func (t *Transport) race(ctx context.Context, addr netip.AddrPort, c *conn) (net
 	return nil, quicErr
 }
 
-// opened is the result of a dial.
+// retryTCP gives a port that was slower than QUIC the whole timeout. After a pause
+// or a cut, either may respond first.
+func (t *Transport) retryTCP(c *conn) {
+	ctx, cancel := context.WithTimeout(c.quic.Context(), t.config.Timeout)
+	defer cancel()
+	if s, err := t.dialTCP(ctx, c.addr, c); err == nil {
+		t.notePort(c, portOpen)
+		_ = s.Close()
+	}
+}
+
+// opened is the result of a dial or an accept.
 type opened struct {
 	stream net.Conn
 	err    error

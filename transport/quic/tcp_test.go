@@ -2,6 +2,7 @@ package quic
 
 import (
 	"context"
+	"crypto/tls"
 	"errors"
 	"io"
 	"net"
@@ -281,4 +282,58 @@ func TestNamesAreCheckedOverTCP(t *testing.T) {
 			}
 		}
 	}
+}
+
+// exhausted is a listener that fails at first, as without file descriptors.
+type exhausted struct {
+	net.Listener
+	failures int
+}
+
+func (l *exhausted) Accept() (net.Conn, error) {
+	if l.failures--; l.failures >= 0 {
+		return nil, syscall.EMFILE
+	}
+	return l.Listener.Accept()
+}
+
+func TestTCPPortOutlastsErrorsOfAccept(t *testing.T) {
+	t.Parallel()
+	const lasting = 11 // transport.TLS reports this failure, after a second
+	a, b := listen(t, "a", withTCP, patient), listen(t, "b")
+	port := &exhausted{must(net.Listen("tcp", "127.0.0.1:0")), lasting}
+	b.tcp = &tcpPort{incoming: make(chan opened), tls: must(transport.ListenTLS(transport.TLSConfig{
+		TCPConfig: transport.TCPConfig{Listener: port}, TLS: trusted.config("b"),
+	}))}
+	go b.acceptTCP()
+	defer time.AfterFunc(patience, func() { _ = b.Close() }).Stop()
+	defer must(a.dialTCP(t.Context(), netip.MustParseAddrPort(port.Addr().String()), nil)).Close()
+	_, err := b.AcceptStream()
+	if errors.Is(err, syscall.EMFILE) {
+		_, err = b.AcceptStream()
+	}
+	if err != nil {
+		t.Errorf("the port takes no more streams: %v", err)
+	}
+}
+
+// After a pause of the peer, either port may respond first.
+func TestSlowHandshakeDoesNotBlockThePort(t *testing.T) {
+	t.Parallel()
+	resumed, resume := context.WithCancel(t.Context())
+	defer resume()
+	a := listen(t, "a", withTCP)
+	b := listen(t, "b", withTCP, func(c *Config) {
+		c.TLS.GetConfigForClient = func(hello *tls.ClientHelloInfo) (*tls.Config, error) {
+			if hello.Conn.LocalAddr().Network() == "tcp" {
+				<-resumed.Done()
+			}
+			return nil, nil
+		}
+	})
+	deliver(t, a, b, "hello")
+	awaitPort(t, a, b.Addr(), portOpen)
+	pipe(t, a, b)
+	resume()
+	awaitPort(t, a, b.Addr(), portOpen)
 }

@@ -214,7 +214,7 @@ func aloneIsKnown(h *history) string {
 // and all phases met a condition, or nil.
 func (h *history) keeps(p *record, from, limit time.Duration, condition func(*phase) bool) *record {
 	to := from + limit
-	if to > h.end || !p.runs(from, to) || overlaps(p.pauses, from, to) || !h.always(from, to, condition) {
+	if to > h.end || !p.runs(from, to) || overlaps(p.pauses, from, to) || !h.always(from, to, condition) || h.reopens(p, from, to) {
 		return nil
 	}
 	for _, q := range h.processes {
@@ -223,6 +223,20 @@ func (h *history) keeps(p *record, from, limit time.Duration, condition func(*ph
 		}
 	}
 	return nil
+}
+
+// reopens reports whether streams to p pass again during a time. They then bring
+// data that has waited, also of a process that has paused or ended since.
+func (h *history) reopens(p *record, from, to time.Duration) bool {
+	phases := h.during(from, to)
+	for i, ph := range phases[1:] {
+		for place := range ph.links {
+			if phases[i].links[place][p.place].noStreams && !ph.links[place][p.place].noStreams {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 // isPair reports whether no process with a third name has started by a time.

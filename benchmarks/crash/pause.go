@@ -15,7 +15,7 @@ const paused = 2
 // pauses counts the reports of failures when processes are stopped for a few
 // seconds.
 func pauses(ctx context.Context, b *bench) error {
-	b.Title("Failures when %d processes are paused, %d times each", min(paused, b.n-1), b.few())
+	b.Title("Failures when processes are paused, %d at a time, %d times each", min(paused, b.n-1), b.few())
 	return b.each(detect.Transports(detect.Fast), func(library string) error { return b.pausesOf(ctx, library) })
 }
 

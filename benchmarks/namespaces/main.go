@@ -4,7 +4,7 @@
 // node is declared failed.
 //
 //	go run ./namespaces              all experiments, in about seven minutes
-//	go run ./namespaces -quick       fewer faults, in about two minutes
+//	go run ./namespaces -quick       fewer faults, in about three minutes
 //	go run ./namespaces -run proxy   one experiment
 //
 // The experiment cut pulls out the cable of one of three hosts. The others have
@@ -20,7 +20,12 @@
 //	translator   each node is behind a gateway with SNAT and DNAT, which forgets its entries
 //	firewall     each host forgets its connections, and drops or resets their packets
 //
-// Behind the firewall, Node.Majority must also stay true.
+// Behind the firewall, Node.Majority must also stay true. Where the proxy carries
+// both UDP and TCP of a node, one cluster has Timing.DisableCrashDetection. Another
+// lacks it "against advice", and its false failures are only counted.
+//
+// A busy machine starts nginx late. An error says for how long it was down, and
+// members are right to fail after about two seconds.
 //
 // It needs Linux, the programs ip and nsenter, and permission to create
 // namespaces, which root has and on many systems all users. Without them it
@@ -87,7 +92,7 @@ func run(ctx context.Context, o *report.Options) error {
 	defer r.Progress.Stop()
 	wanted := slices.DeleteFunc(slices.Clone(experiments), func(e experiment) bool { return !o.Wants(e.name) })
 	var errs []error
-	for e := range progress.Parts(r.Progress, wanted, func(experiment) time.Duration { return either(o, 20*time.Second, time.Minute) }) {
+	for e := range progress.Parts(r.Progress, wanted, func(experiment) time.Duration { return either(o, 25*time.Second, 70*time.Second) }) {
 		r.Title("%s: %s", e.name, e.title)
 		r.Progress.Now("%s", e.name)
 		rows, err := e.runIfPossible(ctx, o)
@@ -99,7 +104,7 @@ func run(ctx context.Context, o *report.Options) error {
 				r.Add(row)
 			}
 			r.Flush()
-		} else {
+		} else if len(rows) > 0 {
 			show(r, rows)
 		}
 		if err != nil {

@@ -30,9 +30,10 @@ func (m *Machine) isAnswer(from Path, msg *wire.Message) bool {
 
 // recent tells the requests of the last two to four periods from older ones.
 type recent struct {
-	seqs      [2]uint32 // the last numbers before those periods, and before the later half
-	turnAt    time.Duration
-	streamsAt time.Duration // before, streams may have waited for this process
+	seqs       [2]uint32 // the last numbers before those periods, and before the later half
+	turnAt     time.Duration
+	streamsAt  time.Duration // before, streams may have waited for this process
+	streamedAt time.Duration // of the last stream from a member
 }
 
 // recentPeriods is the length of such a half.
@@ -52,7 +53,9 @@ func (m *Machine) notePause(pause time.Duration) {
 	}
 	m.recent.seqs, m.recent.streamsAt = [2]uint32{m.nextSeq(), m.seq}, m.now+m.ProbeTimeout
 	for _, s := range m.suspicions.heap {
-		s.calls = lastCalls{}
+		if m.now < s.began+solitudePeriods*m.ProbeInterval { // the pauses may never end
+			s.calls = lastCalls{}
+		}
 	}
 }
 
@@ -64,7 +67,9 @@ func (m *Machine) noteMessage(from Path, msg *wire.Message) {
 	m.table.setAwaited(sender, false)
 	m.in.direct = msg.Kind == protocol.Sync || msg.Kind == protocol.User
 	if m.in.answer = m.isAnswer(from, msg); sender != wire.Self {
-		m.noteContact(sender)
+		if m.noteContact(sender); from.Stream && m.in.answer {
+			m.recent.streamedAt = m.now
+		}
 	} else if ref, live := m.table.findPeer(msg.Sender.Name); live && m.in.replaced && m.solitude.alone {
 		m.keepVerdict(ref) // its clock may be behind, and it waits for that verdict to take the name
 	}

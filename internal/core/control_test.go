@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/swim-go/swim/internal/core"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/internal/sim"
 	"github.com/swim-go/swim/wire"
@@ -102,4 +103,29 @@ func TestVanishedHostFailsWithAnyControl(t *testing.T) {
 			t.Errorf("%s: the member is still listed after 8 s", name)
 		}
 	}
+}
+
+// No request of this node gets a response, but another member opens streams to
+// it. So it is never alone.
+func TestStreamsOfOthersEndASuspicion(t *testing.T) {
+	for opener, want := range map[string]wire.State{"d": wire.Failed, "b": wire.Suspect} {
+		b, _ := accusing(t, "c")
+		for range 30 {
+			b.receiveFrom(core.Path{Addr: "a stream", Stream: true}, opener, wire.Message{Kind: protocol.Ping, Seq: 1, Target: "self"})
+			b.until(b.now + time.Second)
+		}
+		b.want("b", want, 3)
+	}
+}
+
+// Each pause voids the last call, but not without end.
+func TestVerdictComesDespiteEndlessPauses(t *testing.T) {
+	b := newBench(t)
+	b.meet("b", "c", "d", "e")
+	b.gossip("c", claim("b", 3, wire.Suspect, "c"), claim("b", 3, wire.Suspect, "d"))
+	for b.now < 32*time.Second {
+		b.m.Resumed(b.now, 2*time.Second)
+		b.keepWell(300 * time.Millisecond)
+	}
+	b.want("b", wire.Failed, 3)
 }

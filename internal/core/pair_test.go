@@ -108,3 +108,26 @@ func TestLossyPairStaysTogether(t *testing.T) {
 	s.Net.Loss = 0.4
 	s.Run(s.Now() + time.Hour)
 }
+
+func TestLeftMemberOfAPairDoesNotProbe(t *testing.T) {
+	b := newBench(t)
+	b.meet("b")
+	b.m.Leave(b.now)
+	b.gossip("b")
+	b.until(time.Minute)
+	if n := b.m.Stats().Probes; n != 0 || b.state("b") != wire.Alive {
+		t.Errorf("after Leave: %d probes, and b is %v", n, b.state("b"))
+	}
+}
+
+func TestNewPeerIsNotGivenUpForOldPings(t *testing.T) {
+	b := newBench(t)
+	b.meet("b")
+	b.next(protocol.Ping)
+	b.gossip("unknown", proved(claim("b", 0, wire.Failed, "unknown")))
+	b.until(time.Minute)
+	b.gossip("b", claim("x", 0, wire.Alive, ""))
+	if b.until(b.now + time.Second); b.m.Isolated() {
+		t.Error("isolated a second after x became known")
+	}
+}

@@ -70,6 +70,8 @@ func (m *Machine) noteMessage(from Path, msg *wire.Message) {
 		if m.noteContact(sender); from.Stream && m.in.answer {
 			m.recent.streamedAt = m.now
 		}
+	} else if m.in.answer && msg.Kind == protocol.Ack && m.antiEntropy.isRestart(&msg.Sender) {
+		m.endIsolation() // otherwise the next process of a member would begin as failed
 	} else if ref, live := m.table.findPeer(msg.Sender.Name); live && m.in.replaced && m.solitude.alone {
 		m.keepVerdict(ref) // its clock may be behind, and it waits for that verdict to take the name
 	}

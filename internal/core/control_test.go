@@ -129,3 +129,13 @@ func TestVerdictComesDespiteEndlessPauses(t *testing.T) {
 	}
 	b.want("b", wire.Failed, 3)
 }
+
+// The suspicions of a node that was cut off would make healthy members suspect
+// on the other side.
+func TestSuspicionWithoutControlIsNotPassedOn(t *testing.T) {
+	b, first := accusing(t, "c")
+	b.answer("d")
+	if again := b.next(protocol.PingReq); len(first.Msg.Updates) != 1 || len(again.Msg.Updates) != 0 {
+		t.Errorf("the relays are told %+v, and then %+v", first.Msg.Updates, again.Msg.Updates)
+	}
+}

@@ -131,3 +131,17 @@ func TestNewPeerIsNotGivenUpForOldPings(t *testing.T) {
 		t.Error("isolated a second after x became known")
 	}
 }
+
+// The survivor finds the next process by its pings. That one has not failed, and
+// users have to see it as a restart.
+func TestPairFindsRestartedPeer(t *testing.T) {
+	b := newBench(t)
+	b.meet("b")
+	b.until(10 * time.Second)
+	next := wire.Sender{Name: "b", Epoch: 2}
+	b.receive("b", wire.Message{Kind: protocol.Ack, Seq: b.next(protocol.Ping).Msg.Seq, Sender: next})
+	b.receive("b", wire.Message{Kind: protocol.Gossip, Sender: next, Updates: []wire.Update{epoch2(claim("b", 0, wire.Alive, ""))}})
+	if m, _ := b.m.Member("b"); m.Epoch != 2 || m.State == wire.Failed {
+		t.Fatalf("the next process is shown as %+v", m)
+	}
+}

@@ -19,8 +19,8 @@ import (
 // conclude from our response that we know of its departure, our own user has to
 // see it too.
 func (n *Node) flush(in *port.Inbound) {
-	if !n.hadContact.Load() && n.machine.HadContact() {
-		n.hadContact.Store(true)
+	if counts := n.machine.HadContact() && !n.machine.OnProbation(); counts != n.counts.Load() {
+		n.counts.Store(counts)
 	}
 	if events := n.machine.Events(); len(events) > 0 {
 		n.directory.Apply(events)

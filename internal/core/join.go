@@ -1,6 +1,7 @@
 package core
 
 import (
+	"math/rand/v2"
 	"slices"
 	"time"
 
@@ -75,14 +76,14 @@ func (a *antiEntropy) knock(addr string, seq uint32) uint32 {
 }
 
 // KnockDigests is the payload of a knock. A response has at most three times
-// the size of its request, so this leaves room for the longest name, also after
-// compression. It is read-only.
-var KnockDigests = func() []byte {
-	digests := make([]byte, 128)
-	for i := range digests {
-		digests[i] = byte(i)
-	}
-	return digests
+// the size of its request, so this leaves room for the longest name.
+var KnockDigests = padding[:128]
+
+// padding is read-only, and does not compress.
+var padding = func() []byte {
+	bytes := make([]byte, 1<<15)
+	_, _ = rand.NewChaCha8([32]byte{}).Read(bytes) // it never fails
+	return bytes
 }()
 
 // receiveKnocked goes on with the join whose knock was answered, and reports
@@ -140,6 +141,10 @@ func (a *antiEntropy) sendSync(j *join) {
 		a.knock(j.addr, j.seq)
 		return
 	}
+	if !j.periodic { // the user has named this address, so the reply limit is not for it
+		defer a.out.setLimit(a.out.limit)
+		a.out.setLimit(replyLimit{})
+	}
 	msg := a.newSync(j)
 	j.nextRow = a.addPage(msg, j.ourRow)
 	if j.theirRow == 0 {
@@ -182,8 +187,6 @@ func (a *antiEntropy) streamFailed(seq uint32) bool {
 	return true
 }
 
-// padding is read-only.
-var padding = make([]byte, 1<<15)
 
 // isNews reports whether other members may lack the updates in a response. That
 // is the case if this node had peers before: two clusters may have met. The

@@ -124,7 +124,7 @@ func (c *carrier) beginStream(ctx context.Context) error {
 // stream returns the connection for the user of a stream.
 func (c *carrier) stream() net.Conn {
 	if secure, ok := c.Conn.(*tls.Conn); ok {
-		return &tlsStream{secure, c}
+		return &tlsStream{Conn: secure, carrier: c}
 	}
 	if foreign, ok := c.raw.(*foreignConn); ok {
 		return foreign.stream()

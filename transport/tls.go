@@ -148,12 +148,26 @@ func (k *credentials) lifetime(until time.Time) time.Duration {
 type tlsStream struct {
 	*tls.Conn
 	carrier *carrier
+	// ending is set by the call that sends the closing alert. That may block, and
+	// crypto/tls would make a second call wait for it.
+	ending atomic.Bool
+}
+
+// CloseWrite sends the closing alert.
+func (s *tlsStream) CloseWrite() error {
+	if s.ending.Swap(true) {
+		return nil
+	}
+	return s.Conn.CloseWrite()
 }
 
 // Close closes the stream; see foreignConn.awaitClose.
 func (s *tlsStream) Close() error {
 	if foreign, ok := s.carrier.raw.(*foreignConn); ok {
 		defer foreign.awaitClose()
+	}
+	if s.ending.Swap(true) {
+		return s.carrier.raw.Close()
 	}
 	return s.Conn.Close()
 }

@@ -175,7 +175,9 @@ func queryIsAnswered(h *history) string {
 			answers[a.From.Name] = a
 		}
 		by := min(c.from+callLimits["Ask"], h.end)
-		if !h.deliverable(c, by) || !c.by.listens(c, by) {
+		// A question may wait behind a broadcast that needs a stream.
+		outlasted := h.deliveryLimit > callLimits["Ask"] && !h.calm(c.from, by, good)
+		if outlasted || !h.deliverable(c, by) || !c.by.listens(c, by) {
 			continue
 		}
 		for _, p := range h.processes {

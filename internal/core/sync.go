@@ -37,7 +37,9 @@ func (a *antiEntropy) startSync() {
 func (a *antiEntropy) syncWith(addr string, r route) {
 	j := join{seq: a.nextSeq(), addr: addr, periodic: true, packets: !a.cfg.Streams || r == overPackets}
 	switch {
-	case !j.packets: // there is one response, which needs no state
+	// A stream has one response, which needs no state. But a restarted member
+	// has no other source, so its list follows in packets if the stream fails.
+	case !j.packets && (r == overStreams || !a.comparison.restarted):
 		a.sendSync(&j)
 	case len(a.joins.pending) >= maxJoins:
 		a.stats.JoinsShed++

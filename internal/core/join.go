@@ -187,7 +187,6 @@ func (a *antiEntropy) streamFailed(seq uint32) bool {
 	return true
 }
 
-
 // isNews reports whether other members may lack the updates in a response. That
 // is the case if this node had peers before: two clusters may have met. The
 // updates that a new member receives are known to all others.

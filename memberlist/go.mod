@@ -7,7 +7,7 @@ require (
 	// collide with its replacement of armon/go-metrics.
 	github.com/hashicorp/go-metrics v0.5.0
 	github.com/hashicorp/go-sockaddr v1.0.7
-	github.com/swim-go/swim v0.0.0-20261228050744-1d7ea8c7b793
+	github.com/swim-go/swim v0.0.0-20261228090250-f2d5f0ceb06c
 	golang.org/x/sys v0.49.0
 )
 

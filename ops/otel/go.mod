@@ -2,7 +2,7 @@ module github.com/swim-go/swim/ops/otel
 
 go 1.26.0
 
-require github.com/swim-go/swim v0.0.0-20261228050744-1d7ea8c7b793
+require github.com/swim-go/swim v0.0.0-20261228090250-f2d5f0ceb06c
 
 require (
 	go.opentelemetry.io/otel v1.48.0

@@ -61,13 +61,16 @@ func plantLosses(plant func(sentence, fault string, c faultyCodec)) {
 		mixed, lists = "Combinations of fields survive", "Lists keep their order and duplicates"
 		large        = "The largest messages survive"
 	)
-	noAccuser := spoilingUpdates(func(u *wire.Update) {
+	plant(field, "the accuser of a suspect is lost", spoilingUpdates(func(u *wire.Update) {
 		if u.State == wire.Suspect {
 			u.From = ""
 		}
-	})
-	plant(field, "the accuser of a suspect is lost", noAccuser)
-	plant(inCluster, "no vanished host fails without accusers", noAccuser)
+	}))
+	plant(inCluster, "no vanished host fails if nacks become acks", spoiling(func(m *wire.Message) {
+		if m.Kind == protocol.Nack && strings.HasPrefix(m.Target, "node-") {
+			m.Kind = protocol.Ack
+		}
+	}))
 	plant(field, "the Cause of a failure is lost", spoilingUpdates(func(u *wire.Update) {
 		if u.State == wire.Failed {
 			u.Cause = 0

@@ -452,3 +452,12 @@ func (w *walk) disagreement(groups []int) string {
 	}
 	return ""
 }
+
+// In this walk, a step of a tick leaves one other member, which has long been
+// silent. The same tick has to give it up.
+func TestTickLeavesNoPairOverdue(t *testing.T) {
+	w := newWalk(840008173)
+	if w.run(); w.problem != "" {
+		t.Error(w.problem)
+	}
+}

@@ -63,7 +63,7 @@ func Watch(s *Sim, fail func(problem string)) *Checker {
 		}
 	}
 	s.OnPacket = func(n *Node, p *core.Packet) {
-		if n.inbox.ahead == 0 { // the responses to the backlog of a stall are no loop
+		if n.inbox.ahead == 0 && !s.backlog { // the responses to the backlog of a stall or a clog are no loop
 			c.Rate(n.Name, s.now)
 		}
 		c.Packet(n.Name, p, s.PacketBytes, s.sizeOf(p.Msg))

@@ -66,7 +66,7 @@ func (s *Sim) clogged(l *load) bool {
 			s.ClogsShed++
 			s.recycle(l)
 		} else {
-			c.waiting = append(c.waiting, l)
+			c.waiting, l.held = append(c.waiting, l), true
 		}
 		return true
 	}

@@ -13,6 +13,7 @@ type load struct {
 	stream   *stream // nil for a packet
 	life     int     // of the receiver when a stream was used
 	result   result  // replaces the message
+	held     bool    // it has waited at a clog
 	path     core.Path
 	msg      wire.Message
 }
@@ -30,7 +31,7 @@ func (s *Sim) newLoad(from, to *Node) *load {
 		l = &load{number: int32(len(s.loads))}
 		s.loads = append(s.loads, l)
 	}
-	l.from, l.to, l.stream, l.result = from, to, nil, noResult
+	l.from, l.to, l.stream, l.result, l.held = from, to, nil, noResult, false
 	l.path = core.Path{Addr: from.Addr}
 	if from.identified {
 		l.path.Identity = from.Name
@@ -94,7 +95,7 @@ func (s *Sim) hand(l *load) {
 // receive gives a load to the Machine of its receiver.
 func (s *Sim) receive(l *load) {
 	n := l.to
-	s.serving = l.stream
+	s.serving, s.backlog = l.stream, l.held
 	if l.result != noResult {
 		s.tell(n, l)
 	} else {
@@ -103,7 +104,7 @@ func (s *Sim) receive(l *load) {
 		n.inbox.busy = s.now + s.ReceiveTime
 		s.input(n, l.path, &l.msg)
 	}
-	s.serving = nil
+	s.serving, s.backlog = nil, false
 	for i := range l.data {
 		l.data[i] = 0xff
 	}

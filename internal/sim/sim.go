@@ -77,6 +77,7 @@ type Sim struct {
 	spare   []*load
 	streams slab[*stream] // that can time out
 	serving *stream       // of the message that is being received
+	backlog bool          // that message has waited at a clog
 	calls   slab[func()]
 	clogs   []*clog // the oldest first
 }

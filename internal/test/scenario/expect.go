@@ -89,16 +89,19 @@ func (r *run) judge(s *step, base map[string]int, final bool) string {
 				base[key] = value
 			}
 			if value -= base[key]; (final || !c.growth) && (value < c.least || value > c.most) {
-				return fmt.Sprintf("%v has %d for %s; it lists%s", last, value, c.text, listed(r.all[last.id].node))
+				return fmt.Sprintf("%v has %d for %s; it lists%s", last, value, c.text, listed(r.all[last.id]))
 			}
 		}
 	}
 	return ""
 }
 
-// listed describes the other members of a node, in any state.
-func listed(n *swim.Node) (text string) {
-	for _, p := range n.Peers() {
+// listed describes the other members of a process, in any state.
+func listed(of *process) (text string) {
+	if of.pausedBy > 0 { // the call would wait for the end of the pause
+		return " nothing, since it is paused"
+	}
+	for _, p := range of.node.Peers() {
 		text += fmt.Sprintf(" %s as %v (%s)", p.Name, p.State, p.Reason)
 	}
 	return text

@@ -75,7 +75,7 @@ func phantom(i int, incarnation uint32, state wire.State) wire.Member {
 
 // tell adds rows to the list of a node.
 func (p *pair) tell(n *sim.Node, members ...wire.Member) {
-	msg := wire.Message{Kind: protocol.Receipt, Sender: wire.Sender{Name: "teller", Epoch: 1}}
+	msg := wire.Message{Kind: protocol.Receipt, Seq: n.M.NewSeq(), Sender: wire.Sender{Name: "teller", Epoch: 1}}
 	for _, m := range members {
 		msg.Updates = append(msg.Updates, proved(wire.Update{Member: m}))
 	}

@@ -20,10 +20,10 @@ import (
 // did so lately: a paused process responds to old pings, and finds old streams.
 func (m *Machine) isAnswer(from Path, msg *wire.Message) bool {
 	switch msg.Kind {
-	case protocol.Ack, protocol.Nack, protocol.Comparison:
+	case protocol.Ack, protocol.Nack, protocol.Comparison, protocol.Receipt:
 		return !m.in.unvetted && m.usedSince(m.recent.seqs[0], msg.Seq)
-	case protocol.SyncReply, protocol.Receipt, protocol.Refusal:
-		return true
+	case protocol.SyncReply, protocol.Refusal:
+		return true // a request for a list comes just after another answer, or over a stream
 	}
 	return from.Stream && m.now >= m.recent.streamsAt // a stream needs both directions
 }

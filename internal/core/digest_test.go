@@ -72,7 +72,7 @@ func TestDigestTellsViewsApart(t *testing.T) {
 	}
 	table := func(claims ...wire.Update) uint32 {
 		m := testMachine("self", 1)
-		m.Receive(0, Path{Addr: "x:1"}, &wire.Message{Kind: protocol.Receipt, Sender: wire.Sender{Name: "x"}, Updates: claims})
+		m.Receive(0, Path{Addr: "x:1"}, &wire.Message{Kind: protocol.Receipt, Seq: m.NewSeq(), Sender: wire.Sender{Name: "x"}, Updates: claims})
 		return m.digest()
 	}
 	a, b := claim("a", 1, wire.Alive), claim("b", 1, wire.Alive)

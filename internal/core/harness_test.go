@@ -135,7 +135,7 @@ func (b *bench) gossip(sender string, claims ...wire.Update) {
 // answer passes updates in a message that shows that sender hears this node.
 func (b *bench) answer(sender string, claims ...wire.Update) {
 	b.t.Helper()
-	b.receive(sender, wire.Message{Kind: protocol.Receipt, Seq: 1, Updates: claims})
+	b.receive(sender, wire.Message{Kind: protocol.Receipt, Seq: b.m.NewSeq(), Updates: claims})
 }
 
 // receive passes a message from sender, by packet.

@@ -131,7 +131,7 @@ func (a *antiEntropy) sendSync(j *join) {
 		a.addTable(a.newSync(j))
 		return
 	}
-	j.retryAt = a.now + a.ProbeTimeout
+	j.retryAt = a.now + a.ProbeTimeout<<min(j.tries/maxPageTries, maxDoublings) // a seed may be gone for good
 	if j.tries++; a.cfg.Streams && j.tries >= maxPageTries {
 		j.retryAt = noDeadline
 	}

@@ -98,7 +98,7 @@ func fillSwim(n *swim.Node, port *swimPort, members int) error {
 	}
 	end := time.After(patience)
 	// An answer: the node would ping members that it has only heard of in gossip.
-	m := wire.Message{Kind: protocol.Receipt, Seq: 1, Sender: wire.Sender{Name: "teller", Epoch: birth}}
+	m := wire.Message{Kind: protocol.SyncReply, Seq: 1, Sender: wire.Sender{Name: "teller", Epoch: birth}}
 	for i := 0; i < members; i += len(m.Updates) {
 		m.Updates = m.Updates[:0]
 		for j := i; j < min(i+fillPerPacket, members); j++ {

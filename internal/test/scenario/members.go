@@ -20,7 +20,7 @@ func majorityEnds(h *history) string {
 			if names[t] == nil {
 				names[t] = h.namesInContact(t-h.majorityLimit, t)
 			}
-			if n := names[t][p.id]; n <= h.size/2 && n+h.resumed(p, t) <= h.size/2 {
+			if n := names[t][p.id]; n <= h.size/2 && n+h.resumed(p, t)+h.queued(p, t) <= h.size/2 {
 				return fmt.Sprintf("at %v, Majority(%d) is true on %v, whose side has had %d members for %v", round(t), h.size, p, n, h.majorityLimit)
 			}
 		}
@@ -34,6 +34,21 @@ func majorityEnds(h *history) string {
 func (h *history) resumed(p *record, t time.Duration) (n int) {
 	for _, q := range h.processes {
 		if q != p && slices.ContainsFunc(q.pauses, func(s span) bool { return s.to <= t && t-s.to < h.majorityLimit && h.reached(p, q, s.to) }) {
+			n++
+		}
+	}
+	return n
+}
+
+// queued returns the number of processes that were in contact only with the host
+// of p in the last majorityLimit: it accepted their streams while p was paused.
+func (h *history) queued(p *record, t time.Duration) (n int) {
+	from := t - h.majorityLimit
+	sides := h.sidesDuring(from, t)
+	for _, q := range h.processes {
+		cut := func(ph *phase) bool { return !slices.Contains(ph.up, q) || h.quality(ph, p.place, q.place) == apart }
+		during := func(s span) bool { return s.to > from && s.to <= t && !h.always(max(s.from, from), s.to, cut) }
+		if !sides.same(p, q) && slices.ContainsFunc(p.pauses, during) {
 			n++
 		}
 	}

@@ -72,7 +72,8 @@ func newLinks(places int, faults []*step) links {
 type host struct {
 	addr            string
 	place           int
-	down, unplugged bool // guarded by network.mu
+	down, unplugged bool // guarded by network.mu, as is boot
+	boot            int  // the number of times that it has vanished
 }
 
 // network adds faults to a network in memory, which only carries and delays.

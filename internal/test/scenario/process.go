@@ -202,7 +202,8 @@ func (r *run) delegate(p *process) swim.Delegate {
 // others do not see that its streams end.
 func (r *run) crash(p *process, how kind) {
 	if how != kill {
-		r.net.change(func() { p.socket.host.down, p.socket.host.unplugged = true, how == unplug })
+		h := p.socket.host
+		r.net.change(func() { h.down, h.unplugged, h.boot = true, how == unplug, h.boot+1 })
 	}
 	p.socket.crash()
 	r.locked(func() { p.life.to = min(p.life.to, r.now()) })

@@ -2,6 +2,7 @@ package scenario
 
 import (
 	"bytes"
+	"io"
 	"net"
 	"os"
 	"slices"
@@ -9,13 +10,17 @@ import (
 )
 
 // stream is one end of a stream. Data and the end of the stream wait at the
-// reader while the link is cut, as if TCP repeated them afterwards.
+// reader while the link is cut, as if TCP repeated them afterwards. A host that
+// vanishes meanwhile repeats no data.
 type stream struct {
 	net.Conn
 	socket *socket
 	peer   *host
 	woken  chan struct{} // has a token after a change of closed or readBy
-	held   []byte        // belongs to the reader
+	boot   int           // of the peer, when the stream was opened
+
+	held    []byte // belongs to the reader, as does stalled
+	stalled bool   // the data in hand waits for the link
 
 	closed bool // guarded by net.mu, as is readBy
 	readBy time.Time
@@ -30,6 +35,9 @@ func (s *socket) newStream(c net.Conn, err error) (net.Conn, error) {
 	defer n.mu.Unlock()
 	n.open++
 	end := &stream{Conn: c, socket: s, peer: n.hosts[c.RemoteAddr().String()], woken: make(chan struct{}, 1)}
+	if end.peer != nil {
+		end.boot = end.peer.boot
+	}
 	s.streams = append(s.streams, end)
 	return end, nil
 }
@@ -56,10 +64,13 @@ func (c *stream) awaitLink() error {
 	for n := c.socket.net; ; {
 		n.mu.Lock()
 		isCut := n.between(c.peer, c.socket.host).noStreams
+		lost := c.stalled && c.peer != nil && c.peer.boot != c.boot
 		closed, readBy, changed := c.closed || c.socket.closed, c.readBy, n.changed
 		n.mu.Unlock()
 		var timeout <-chan time.Time
-		switch {
+		switch c.stalled = isCut || lost; {
+		case !isCut && lost:
+			return io.EOF
 		case !isCut:
 			return nil
 		case closed:

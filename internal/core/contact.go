@@ -213,10 +213,10 @@ func (m *Machine) needsAnswer(known bool, u *wire.Update) bool {
 		// It cannot miss any member yet, and those that knew an earlier process at
 		// its address send to it, whether they hear it or not.
 		return true
-	case m.table.inMinority():
-		return known || !m.in.answer
+	case m.table.inMinority() && (known || !m.in.answer):
+		return true
 	}
-	return m.table.missesQuarter() && (unanswered || !vouched)
+	return m.table.missesQuarter() && (unanswered || !vouched || m.in.direct) // a request may have waited for its stream
 }
 
 // noteVouched lists a member that users have never seen, if another report of

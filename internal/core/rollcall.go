@@ -188,7 +188,7 @@ func (m *Machine) advanceRollCall() {
 	c.due = m.now + calmPeriods*m.ProbeInterval
 	switch {
 	case m.savesCalls():
-	case c.wanted:
+	case c.wanted, m.table.peers() == fewPeers: // of three, only one other could tell of a cut
 		c.last = m.now
 		m.callRoll()
 	default: // the probes of a slow node are too rare

@@ -84,8 +84,14 @@ func Of[T any](owners ...T) Set {
 	})
 }
 
-// At returns the ledgers of the transports that listen at addr.
-func At(addr string) Set { return find(func(l *Ledger) bool { return l.addr == addr }) }
+// At returns the ledgers of the transports that listen at addr, the newest first.
+// A transport that is built on another one notes the streams of both, so an entry
+// of the older ledger may be outdated.
+func At(addr string) Set {
+	s := find(func(l *Ledger) bool { return l.addr == addr })
+	slices.Reverse(s)
+	return s
+}
 
 func find(matches func(*Ledger) bool) (s Set) {
 	open.RLock()

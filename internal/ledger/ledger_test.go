@@ -43,3 +43,16 @@ func TestFloodLeavesTheSource(t *testing.T) {
 		t.Errorf("%v allocations", n)
 	}
 }
+
+// The outer transport has noted every stream, and the inner one only its own.
+func TestOuterTransportKnowsTheLatestStream(t *testing.T) {
+	inner, outer := Open(1, "here"), Open(2, "here")
+	defer inner.Close()
+	defer outer.Close()
+	inner.NoteStream("x", "b")
+	outer.NoteStream("x", "b")
+	outer.NoteStream("x", "c")
+	if name, _ := At("here").Stream("x"); name != "c" {
+		t.Errorf("the stream is from %q, want c", name)
+	}
+}

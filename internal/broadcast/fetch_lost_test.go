@@ -90,3 +90,24 @@ func TestFetchesDoNotWaitForOneThatHangs(t *testing.T) {
 		t.Errorf("a request is for up to %d payloads of 2000 B", most)
 	}
 }
+
+// A slow payload is given up for a broadcast that waits behind it, but not for a
+// number at which there is nothing to deliver.
+func TestSlowPayloadYieldsOnlyToABroadcast(t *testing.T) {
+	for next, want := range map[string]struct {
+		wire.Broadcast
+		missed uint64
+	}{
+		"a broadcast": {spoken("b", 3), 1},
+		"a void":      {wire.Broadcast{Origin: "b", Epoch: 1, Seq: 3}, 0},
+	} {
+		b := newBench(t, small)
+		b.meet("b", "c")
+		b.until(time.Minute)
+		b.push("b", spoken("b", 1), wire.Broadcast{Origin: "b", Epoch: 1, Seq: 2, Channel: "files", Size: 5000}, want.Broadcast)
+		b.tickByTick(b.now+9*time.Second, func() {})
+		if s := b.m.Stats(); s.Missed != want.missed {
+			t.Errorf("before %s: %+v, want %d missed", next, s, want.missed)
+		}
+	}
+}

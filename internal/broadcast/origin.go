@@ -308,7 +308,7 @@ func (m *Machine) expire(o *origin) {
 func (m *Machine) overtake(o *origin) {
 	for o.next > 0 && o.held > 0 {
 		held := o.items[o.find(o.next):]
-		i := slices.IndexFunc(held, func(it *item) bool { return !it.missing })
+		i := slices.IndexFunc(held, func(it *item) bool { return !it.missing && !protocol.IsVoid(&it.b) })
 		if i < 0 || m.now-held[i].came < m.intervals(maxHold) {
 			return
 		}

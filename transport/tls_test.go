@@ -409,3 +409,26 @@ func TestTLSPacketsCostLittle(t *testing.T) {
 		t.Errorf("sending and receiving a packet costs %v allocations", allocs)
 	}
 }
+
+// A peer that does not read blocks the closing alert. crypto/tls would let Close
+// wait for that, for 5 s.
+func TestCloseInterruptsAClosingAlert(t *testing.T) {
+	near, far := net.Pipe()
+	defer far.Close()
+	certificates := []tls.Certificate{newAuthority(t).member("a")}
+	go tls.Server(far, &tls.Config{Certificates: certificates, SessionTicketsDisabled: true}).Handshake()
+	client := tls.Client(near, &tls.Config{InsecureSkipVerify: true})
+	if err := client.Handshake(); err != nil {
+		t.Fatal(err)
+	}
+	s := &tlsStream{Conn: client, carrier: &carrier{raw: near}}
+	alerted := make(chan error)
+	go func() { alerted <- s.CloseWrite() }()
+	if _, err := far.Read(make([]byte, 1)); err != nil { // the alert has begun
+		t.Fatal(err)
+	}
+	s.Close()
+	if err := <-alerted; !errors.Is(err, io.ErrClosedPipe) {
+		t.Errorf("CloseWrite returns %v, want that Close has ended it", err)
+	}
+}

@@ -229,7 +229,8 @@ func aloneIsKnown(h *history) string {
 // and all phases met a condition, or nil.
 func (h *history) keeps(p *record, from, limit time.Duration, condition func(*phase) bool) *record {
 	to := from + limit
-	if to > h.end || !p.runs(from, to) || overlaps(p.pauses, from, to) || !h.always(from, to, condition) || h.reopens(p, from, to) {
+	if to > h.end || !p.runs(from, to) || overlaps(p.pauses, from, to) || !h.always(from, to, condition) ||
+		h.reopens(p, from, to) || h.answersLate(p, from, to) {
 		return nil
 	}
 	for _, q := range h.processes {
@@ -252,6 +253,19 @@ func (h *history) reopens(p *record, from, to time.Duration) bool {
 		}
 	}
 	return false
+}
+
+// answersLate reports whether a process resumes during a time, and can then
+// answer what p sent to it in the pause.
+func (h *history) answersLate(p *record, from, to time.Duration) bool {
+	shut := func(a, b *record) func(*phase) bool {
+		return func(ph *phase) bool { l := ph.links[a.place][b.place]; return l.noPackets && l.noStreams }
+	}
+	return slices.ContainsFunc(h.processes, func(q *record) bool {
+		return slices.ContainsFunc(q.pauses, func(s span) bool {
+			return s.to > from && s.to <= to && !h.always(s.from, s.to, shut(p, q)) && !h.always(s.to, s.to, shut(q, p))
+		})
+	})
 }
 
 // isPair reports whether no process with a third name has started by a time.

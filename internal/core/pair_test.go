@@ -145,3 +145,15 @@ func TestPairFindsRestartedPeer(t *testing.T) {
 		t.Fatalf("the next process is shown as %+v", m)
 	}
 }
+
+// The acks of the next process arrive, and its list does not. The pings that went
+// unanswered before must not isolate this node again after each ack.
+func TestAckOfRestartedPeerEndsTheWait(t *testing.T) {
+	b := newBench(t)
+	b.meet("b")
+	b.until(10 * time.Second)
+	b.receive("b", wire.Message{Kind: protocol.Ack, Seq: b.next(protocol.Ping).Msg.Seq, Sender: wire.Sender{Name: "b", Epoch: 2}})
+	if b.until(b.now + time.Second); b.m.Isolated() {
+		t.Error("isolated a second after an ack")
+	}
+}

@@ -73,7 +73,7 @@ func (m *Machine) forgetInSolitude() {
 // others missed.
 func (m *Machine) leaveSolitude() {
 	sender, alone := m.in.from, m.solitude.alone
-	m.solitude.alone = false
+	m.solitude = solitude{}
 	if !alone || sender == wire.Self { // a new process says nothing about the others
 		return
 	}

@@ -62,10 +62,11 @@ type walk struct {
 	machines []*walker
 	flight   []transit // messages under way
 	streams  bool
-	loss     float64 // the probability that a message is lost, or a stream fails
-	haste    float64 // the probability that a message arrives before time goes on
-	side     []bool  // of each machine, while the network is cut in two
-	calm     bool    // the network is perfect
+	loss     float64  // the probability that a message is lost, or a stream fails
+	haste    float64  // the probability that a message arrives before time goes on
+	side     []bool   // of each machine, while the network is cut in two
+	calm     bool     // the network is perfect
+	leavers  []uint64 // the epochs of the processes that have begun to leave
 
 	codec   codec.Msgpack
 	checker *sim.Checker
@@ -162,6 +163,7 @@ func (w *walk) command(x *walker) {
 		if x.up && !x.leaving && w.rng.IntN(2) == 0 {
 			w.logf("%s leaves", x.name)
 			x.leaving = true
+			w.leavers = append(w.leavers, x.m.Local().Epoch)
 			x.m.Leave(w.now)
 			w.collect(x, false)
 		}
@@ -410,7 +412,8 @@ func (w *walk) onProbation() bool {
 
 // groups returns the number of each machine's group. Two machines that run are in
 // one group if either lists the other, directly or through further machines.
-// Members that have left do not count, since they are not contacted again.
+// A process that has left does not count, even before the news has arrived,
+// since it is not contacted afterwards.
 func (w *walk) groups() []int {
 	groups := make([]int, len(w.machines))
 	for i := range groups {
@@ -421,7 +424,7 @@ func (w *walk) groups() []int {
 			if !x.up || x.leaving || !y.up || y.leaving {
 				continue
 			}
-			if m, known := x.m.Member(y.name); known && m.State != wire.Left {
+			if m, known := x.m.Member(y.name); known && m.State != wire.Left && !slices.Contains(w.leavers, m.Epoch) {
 				for k, group := range groups {
 					if group == groups[j] {
 						groups[k] = groups[i]

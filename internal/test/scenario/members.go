@@ -20,7 +20,7 @@ func majorityEnds(h *history) string {
 			if names[t] == nil {
 				names[t] = h.namesInContact(t-h.majorityLimit, t)
 			}
-			if n := names[t][p.id]; n <= h.size/2 && n+h.resumed(p, t)+h.queued(p, t) <= h.size/2 {
+			if n := names[t][p.id]; n <= h.size/2 && n+h.resumed(p, t)+h.queued(p, t)+h.stalled(p, t) <= h.size/2 {
 				return fmt.Sprintf("at %v, Majority(%d) is true on %v, whose side has had %d members for %v", round(t), h.size, p, n, h.majorityLimit)
 			}
 		}
@@ -55,10 +55,32 @@ func (h *history) queued(p *record, t time.Duration) (n int) {
 	return n
 }
 
+// stalled returns the number of processes on other sides whose streams to p have
+// passed again in the last majorityLimit. They bring the answers to requests
+// that passed while only the way back was cut.
+func (h *history) stalled(p *record, t time.Duration) (n int) {
+	from := t - h.majorityLimit
+	sides, phases := h.sidesDuring(from, t), h.during(from, t)
+	for _, q := range h.processes {
+		shut := func(ph *phase) bool { l := ph.links[p.place][q.place]; return l.noPackets && l.noStreams }
+		for i, ph := range phases[1:] {
+			reopens := phases[i].links[q.place][p.place].noStreams && !ph.links[q.place][p.place].noStreams
+			if reopens && !sides.same(p, q) && slices.Contains(ph.up, q) && !h.always(ph.at-answerPeriods*h.period, ph.at, shut) {
+				n++
+				break
+			}
+		}
+	}
+	return n
+}
+
+// answerPeriods is the age of a request up to which its response is an answer.
+const answerPeriods = 5
+
 // reached reports whether the link between two processes was not cut all the
 // time shortly before t.
 func (h *history) reached(p, q *record, t time.Duration) bool {
-	return !h.always(t-pauseGrace, t, func(ph *phase) bool { return h.quality(ph, p.place, q.place) == apart })
+	return !h.always(t-max(pauseGrace, answerPeriods*h.period), t, func(ph *phase) bool { return h.quality(ph, p.place, q.place) == apart })
 }
 
 // namesInContact returns, by id, the number of names on the side of each

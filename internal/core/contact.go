@@ -21,7 +21,7 @@ import (
 func (m *Machine) isAnswer(from Path, msg *wire.Message) bool {
 	switch msg.Kind {
 	case protocol.Ack, protocol.Nack, protocol.Comparison, protocol.Receipt:
-		return !m.in.unvetted && m.usedSince(m.recent.seqs[0], msg.Seq)
+		return !m.in.unvetted && msg.Seq != m.recent.seqs[0] && m.usedSince(m.recent.seqs[0], msg.Seq)
 	case protocol.SyncReply, protocol.Refusal:
 		return true // a request for a list comes just after another answer, or over a stream
 	}
@@ -172,7 +172,7 @@ func (m *Machine) show(ref wire.Ref, s wire.State, reason protocol.Reason) {
 // privateAfter returns the private state of a member whose row is about to
 // become equal to an update. before is the row until now.
 func (m *Machine) privateAfter(ref wire.Ref, before *wire.Member, u *wire.Update) wire.State {
-	r := m.table.row(ref)
+	r, returns := m.table.row(ref), before.State == wire.Failed && before.Epoch == u.Epoch
 	switch {
 	case !protocol.Live(u.State):
 		return 0
@@ -182,9 +182,9 @@ func (m *Machine) privateAfter(ref wire.Ref, before *wire.Member, u *wire.Update
 		return 0
 	case r.private != 0 && before.Epoch == u.Epoch:
 		return r.private
-	case r.present() == 1 || !m.needsAnswer(before.State != 0, u):
+	case r.present() == 1, !m.needsAnswer(before.State != 0, u) && (!returns || m.isLarge()): // a refutation can outlast its process
 		return 0
-	case before.State == 0, before.State == wire.Failed && before.Epoch == u.Epoch: // users do not list it yet
+	case before.State == 0, returns: // users do not list it yet
 		return wire.Failed
 	case u.State == wire.Alive:
 		return wire.Suspect

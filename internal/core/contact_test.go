@@ -164,3 +164,30 @@ func TestFirstContactProvesOneMember(t *testing.T) {
 		t.Errorf("y is %v after its answer", y.State)
 	}
 }
+
+// A refutation may have waited in a stream for long after its process ended.
+func TestFailedMemberReturnsByAnswering(t *testing.T) {
+	b := newBench(t)
+	b.meet("b", "c", "d", "e", "f", "g")
+	b.gossip("c", proved(claim("b", 0, wire.Failed, "c")))
+	b.gossip("b", claim("b", 1, wire.Alive, ""))
+	if m, _ := b.m.Member("b"); m.State != wire.Failed {
+		t.Fatalf("b is shown as %v before it has answered", m.State)
+	}
+	b.ack(b.only(protocol.Ping))
+	if m, _ := b.m.Member("b"); m.State != wire.Alive {
+		t.Errorf("b is shown as %v after it has answered", m.State)
+	}
+}
+
+// The last request of a quiet node grows old like any other.
+func TestResponseToOldLastRequestIsNoAnswer(t *testing.T) {
+	b := newBench(t)
+	seq := b.m.Knock(b.now, addr("b"))
+	b.until(20 * time.Second)
+	b.m.Join(b.now, addr("b"))
+	b.receive("b", wire.Message{Kind: protocol.Ack, Seq: seq, Updates: []wire.Update{claim("b", 0, wire.Alive, "")}})
+	if m, _ := b.m.Member("b"); m.State == wire.Alive {
+		t.Error("b counts after its response to a request of 20 s ago")
+	}
+}

@@ -365,6 +365,14 @@ func (b *bench) want(name string, s wire.State, incarnation uint32) {
 	}
 }
 
+// wantRow is like want, but ignores that a member has yet to answer.
+func (b *bench) wantRow(name string, s wire.State, incarnation uint32) {
+	b.t.Helper()
+	if m, _ := b.m.Peer(name); m.State != s || m.Incarnation != incarnation {
+		b.t.Errorf("at %v the row of %s is %v at incarnation %d, want %v at %d", b.now, name, m.State, m.Incarnation, s, incarnation)
+	}
+}
+
 // ack responds to a ping as its target.
 func (b *bench) ack(p core.Packet) {
 	b.t.Helper()

@@ -27,7 +27,7 @@ func TestLaterFailureOfFailedMemberIsKept(t *testing.T) {
 		b.gossip("c", claim("b", 2, wire.Alive, ""), claim("b", 10, wire.Alive, ""))
 		b.want("b", gone, 10)
 		b.gossip("c", claim("b", 11, wire.Alive, ""))
-		b.want("b", wire.Alive, 11)
+		b.wantRow("b", wire.Alive, 11)
 	}
 }
 

@@ -147,7 +147,7 @@ func TestPaper42Overrides(t *testing.T) {
 			incarnation := uint32(4 + i)
 			b.gossip("c", proved(claim("b", incarnation, rule.claimed, "c")))
 			if want {
-				b.want("b", rule.claimed, incarnation)
+				b.wantRow("b", rule.claimed, incarnation)
 			} else {
 				b.want("b", rule.held, 5)
 			}

@@ -166,7 +166,7 @@ func TestFlippingMemberSettles(t *testing.T) {
 	s.Net.LossIn = map[string]float64{}
 	verdicts := 0
 	s.OnEvent = func(n *sim.Node, e *core.Event) {
-		if e.After.State == wire.Failed && n.Name == "n0" {
+		if e.After.State == wire.Failed && e.Before.State != wire.Failed && n.Name == "n0" {
 			if verdicts++; e.After.Name != "n5" {
 				t.Errorf("%s is declared failed", e.After.Name)
 			}

@@ -18,10 +18,11 @@ func TestLettersEndWithTheirReceiver(t *testing.T) {
 	old, restarted := claim("b", 0, wire.Failed, "c"), claim("b", 0, wire.Alive, "")
 	old.Age, restarted.Epoch = 10, 2
 	var (
-		fails, refutes = told(claim("b", 0, wire.Failed, "c")), told(claim("b", 1, wire.Alive, ""))
-		leaves         = told(claim("b", 0, wire.Left, ""))
-		refuses        = func(b *bench, seq uint32) { b.m.Unsent(b.now, seq, core.PortClosed) }
-		replaced       = told(claim("e", 0, wire.Alive, "")) // the table is full, so e takes the row of b
+		fails    = told(claim("b", 0, wire.Failed, "c"))
+		refutes  = func(b *bench, _ uint32) { b.answer("b", claim("b", 1, wire.Alive, "")) }
+		leaves   = told(claim("b", 0, wire.Left, ""))
+		refuses  = func(b *bench, seq uint32) { b.m.Unsent(b.now, seq, core.PortClosed) }
+		replaced = told(claim("e", 0, wire.Alive, "")) // the table is full, so e takes the row of b
 	)
 	for name, test := range map[string]struct {
 		steps []step // 200 ms apart

@@ -140,6 +140,7 @@ func (p *Port) exchange(ctx context.Context, dialTime time.Duration, to string, 
 	if dialTime > 0 {
 		dialing, opened = context.WithTimeout(ctx, dialTime)
 	}
+	began := time.Now()
 	conn, err := p.dialStream(accepted.trace(dialing, to), to)
 	opened()
 	if err != nil {
@@ -150,6 +151,11 @@ func (p *Port) exchange(ctx context.Context, dialTime time.Duration, to string, 
 	accepted.note()
 	if err := p.checkIdentity(conn); err != nil {
 		return err
+	}
+	if m.Kind == protocol.Sync && time.Since(began) > p.cfg.ListAge {
+		if message, err = p.encodeFrame(ctx, unvouched(m)); err != nil {
+			return err
+		}
 	}
 	err = p.writeFrame(conn, message)
 	// A peer that is too busy closes the stream before it has read all, but
@@ -176,6 +182,17 @@ func (p *Port) exchange(ctx context.Context, dialTime time.Duration, to string, 
 		return cause.ErrRejected
 	}
 	return err
+}
+
+// unvouched marks the members in an old list as silent, so that the receiver asks
+// them before it counts them. A cut may have begun while the list waited.
+func unvouched(list *wire.Message) *wire.Message {
+	for i := range list.Updates {
+		if u := &list.Updates[i]; u.State == wire.Alive && u.Name != list.Sender.Name {
+			u.Cause = wire.Silent
+		}
+	}
+	return list
 }
 
 // finishAfter is the time without a response after which a peer is told that the

@@ -139,6 +139,7 @@ type Config struct {
 	StreamBytes   int // the maximum size of a frame
 	Streams       int
 	StreamTimeout time.Duration
+	ListAge       time.Duration // the wait for a stream after which a member list is old
 
 	CompressPackets, CompressStreams bool
 	ReportAccepts                    bool // see acceptance

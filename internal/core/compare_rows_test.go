@@ -189,7 +189,7 @@ func TestSelectionsAreCut(t *testing.T) {
 // A Machine keeps little memory for later comparisons.
 func TestComparisonsKeepLittle(t *testing.T) {
 	m := testMachine("self", 1)
-	m.hadContact = true
+	m.hadContact, m.in.answer = true, true
 	for i := range 5000 {
 		m.applyClaim(&wire.Update{Member: wire.Member{Name: fmt.Sprint("m", i), Addr: "x:1", Epoch: 5, State: wire.Alive}}, false, false)
 	}

@@ -84,7 +84,7 @@ func (m *Machine) noteMessage(from Path, msg *wire.Message) {
 		if m.in.answer && !m.rollCall.has(sender) { // otherwise it may be older than the call
 			m.show(sender, 0, protocol.Refuted)
 		}
-	case m.in.answer && r.state == wire.Alive: // a suspect may never refute, and would fail twice
+	case m.in.answer && r.state == wire.Alive, msg.Kind == protocol.SyncReply: // a suspect may fail twice, but a join needs its seed
 		m.show(sender, 0, protocol.Refuted)
 	case msg.Kind == protocol.User: // users get no messages from a failed member
 		m.show(sender, wire.Suspect, protocol.ProbeFailed)
@@ -209,9 +209,9 @@ func (m *Machine) needsAnswer(known bool, u *wire.Update) bool {
 		return true
 	case m.now < m.recent.streamsAt && !m.in.answer: // the message may be as old as the pause
 		return true
-	case !known && !vouched && !m.in.direct && m.antiEntropy.isJoining():
-		// It cannot miss any member yet, and those that knew an earlier process at
-		// its address send to it, whether they hear it or not.
+	case !known && !vouched && !m.in.direct && (u.Name != m.in.sender && m.hadContact || m.antiEntropy.isJoining()):
+		// Those that knew an earlier process at this address send to it, whether
+		// they hear it or not, and it cannot miss members that it never had.
 		return true
 	case m.table.inMinority() && (known || !m.in.answer):
 		return true

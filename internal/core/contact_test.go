@@ -191,3 +191,35 @@ func TestResponseToOldLastRequestIsNoAnswer(t *testing.T) {
 		t.Error("b counts after its response to a request of 20 s ago")
 	}
 }
+
+// The state of a StateDelegate comes from the seed, so it must not be failed
+// when the join returns, even if it has yet to hear of the suspicion.
+func TestSeedIsListedWhenItsListArrives(t *testing.T) {
+	for incarnation, want := range []wire.State{wire.Suspect, wire.Alive} {
+		b := newBench(t)
+		b.meet("a")
+		b.until(time.Minute)
+		if m, _ := b.m.Member("a"); m.State != wire.Failed {
+			t.Fatalf("a is shown as %v after a minute of silence", m.State)
+		}
+		b.receive("a", wire.Message{Kind: protocol.SyncReply, Seq: 1, Updates: []wire.Update{claim("a", uint32(incarnation), wire.Alive, "")}})
+		if m, _ := b.m.Member("a"); m.State != want {
+			t.Errorf("with incarnation %d, a is shown as %v, want %v", incarnation, m.State, want)
+		}
+	}
+}
+
+// Those that knew an earlier process at this address send to it across a cut in
+// one direction.
+func TestStrangerVouchesForNobody(t *testing.T) {
+	b := newBench(t)
+	b.meet("a")
+	b.gossip("x", claim("y", 0, wire.Alive, ""))
+	if m, _ := b.m.Member("y"); m.State == wire.Alive {
+		t.Fatal("y counts, and may not hear this node")
+	}
+	b.ack(b.only(protocol.Ping))
+	if m, _ := b.m.Member("y"); m.State != wire.Alive {
+		t.Errorf("y is shown as %v after it has answered", m.State)
+	}
+}

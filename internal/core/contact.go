@@ -34,6 +34,7 @@ type recent struct {
 	turnAt     time.Duration
 	streamsAt  time.Duration // before, streams may have waited for this process
 	streamedAt time.Duration // of the last stream from a member
+	closedAt   time.Duration // of the last stream that a paused member has closed, perhaps as it woke
 }
 
 // recentPeriods is the length of such a half.

@@ -258,8 +258,7 @@ func (a *antiEntropy) advanceJoins() {
 	}
 	for i := range a.joins.pending {
 		if j := &a.joins.pending[i]; a.now >= j.retryAt && a.now < j.endAt {
-			j.packets = j.packets || !j.deferred
-			j.deferred = false
+			j.packets, j.deferred = j.packets || !j.deferred, false
 			a.sendSync(j)
 		}
 	}

@@ -157,3 +157,27 @@ func TestAckOfRestartedPeerEndsTheWait(t *testing.T) {
 		t.Error("isolated a second after an ack")
 	}
 }
+
+// A process that wakes may close an old stream a moment before it answers.
+func TestClosedStreamLeavesTimeToAnswer(t *testing.T) {
+	b := newBench(t, func(c *core.Config) { c.Params = core.Fast() })
+	b.meet("b")
+	var open []uint32
+	for b.now < 4*time.Second {
+		for _, p := range of(protocol.Ping, plain(b.until(b.m.Deadline()))) {
+			if p.Stream {
+				b.m.Accepted(b.now, p.Msg.Seq)
+				open = append(open, p.Msg.Seq)
+			}
+		}
+	}
+	for _, seq := range open {
+		b.m.Unsent(b.now, seq, core.Dropped)
+	}
+	if b.until(b.now + 100*time.Millisecond); b.state("b") == wire.Failed {
+		t.Error("b has failed as soon as its stream was closed")
+	}
+	if b.until(b.now + 200*time.Millisecond); b.state("b") != wire.Failed {
+		t.Error("b keeps its grace after its stream was closed")
+	}
+}

@@ -223,3 +223,24 @@ func TestStrangerVouchesForNobody(t *testing.T) {
 		t.Errorf("y is shown as %v after it has answered", m.State)
 	}
 }
+
+// A verdict in the row would reach other members, who list the newcomer already.
+func TestNewcomerHasTimeForItsHandshake(t *testing.T) {
+	b := newBench(t, func(c *core.Config) { c.Connecting = func(to string) bool { return to == addr("x") } })
+	b.meet("a")
+	b.gossip("a", unanswered(claim("x", 0, wire.Alive, "")))
+	until := func(end time.Duration) {
+		for b.now < end {
+			for _, ping := range of(protocol.Ping, plain(b.until(b.m.Deadline()))) {
+				if ping.To == addr("a") {
+					b.ack(ping)
+				}
+			}
+			b.answer("a")
+		}
+	}
+	until(20 * time.Second)
+	b.wantRow("x", wire.Alive, 0)
+	until(40 * time.Second)
+	b.wantRow("x", wire.Failed, 0)
+}

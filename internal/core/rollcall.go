@@ -278,8 +278,7 @@ func (m *Machine) ackCall(msg *wire.Message) bool {
 // there were any.
 func (m *Machine) endCalls() (ended bool) {
 	c := &m.rollCall
-	missed := 0
-	probes := m.allowedProbes(maxCalls, false)
+	missed, probes := 0, m.allowedProbes(maxCalls, false)
 	c.calls = slices.DeleteFunc(c.calls, func(k call) bool {
 		if k.tries < callTries && m.table.peer(k.ref) && !m.savesCalls() {
 			return false
@@ -297,7 +296,8 @@ func (m *Machine) endCalls() (ended bool) {
 		if m.doubt(k.ref) {
 			missed++
 		}
-		if m.table.unsettled(k.ref) && m.health.AnsweredSince(m.now-m.ProbeInterval) {
+		waits := m.isConnecting(k.ref) && m.now < m.table.changed[k.ref]+solitudePeriods*m.ProbeInterval // it has not got the pings
+		if m.table.unsettled(k.ref) && m.health.AnsweredSince(m.now-m.ProbeInterval) && !waits {
 			m.keepVerdict(k.ref)
 		} else if alive && probes > 0 && !m.health.Lagging() { // otherwise its answers may wait here
 			probes--

@@ -57,7 +57,7 @@ func (h *history) queued(p *record, t time.Duration) (n int) {
 
 // stalled returns the number of processes on other sides whose streams to p have
 // passed again in the last majorityLimit. They bring the answers to requests
-// that passed while only the way back was cut.
+// that passed while only the way back was cut, also if their writer is paused now.
 func (h *history) stalled(p *record, t time.Duration) (n int) {
 	from := t - h.majorityLimit
 	sides, phases := h.sidesDuring(from, t), h.during(from, t)
@@ -65,7 +65,7 @@ func (h *history) stalled(p *record, t time.Duration) (n int) {
 		shut := func(ph *phase) bool { l := ph.links[p.place][q.place]; return l.noPackets && l.noStreams }
 		for i, ph := range phases[1:] {
 			reopens := phases[i].links[q.place][p.place].noStreams && !ph.links[q.place][p.place].noStreams
-			if reopens && !sides.same(p, q) && slices.Contains(ph.up, q) && !h.always(ph.at-answerPeriods*h.period, ph.at, shut) {
+			if reopens && !sides.same(p, q) && q.life.has(ph.at) && !h.always(ph.at-answerPeriods*h.period, ph.at, shut) {
 				n++
 				break
 			}

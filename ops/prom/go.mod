@@ -4,7 +4,7 @@ go 1.26.0
 
 require (
 	github.com/prometheus/client_golang v1.25.0
-	github.com/swim-go/swim v0.0.0-20261229021223-925e77bef6ef
+	github.com/swim-go/swim v0.0.0-20261229024334-c3e5e85bccce
 )
 
 require (

@@ -2,7 +2,7 @@ module github.com/swim-go/swim/transport/quic
 
 go 1.26.0
 
-require github.com/swim-go/swim v0.0.0-20261229021223-925e77bef6ef
+require github.com/swim-go/swim v0.0.0-20261229024334-c3e5e85bccce
 
 require (
 	github.com/quic-go/quic-go v0.67.0

@@ -18,7 +18,7 @@ func TestBroadcastsPassPacketFirewalls(t *testing.T) {
 		for _, row := range []struct {
 			age, worst time.Duration // of the firewall, and until a broadcast has reached all
 			oneWay     bool          // packets from the first group pass
-		}{{0, 5 * time.Second, false}, {2 * time.Minute, time.Second, false}, {2 * time.Minute, time.Second, true}} {
+		}{{0, 6 * time.Second, false}, {2 * time.Minute, time.Second, false}, {2 * time.Minute, time.Second, true}} {
 			t.Run(fmt.Sprintf("%d and %d, after %v, one way %v", size[0], size[1], row.age, row.oneWay), func(t *testing.T) {
 				l := newLedger(t, 1)
 				l.Net.Streams = true

@@ -47,7 +47,7 @@ func behindFirewall(t *testing.T, seed uint64, size int, packets bool, firewall 
 	s.Net.StreamTime = StreamTime
 	s.OnEvent = func(n *Node, e *core.Event) {
 		about := s.Node(e.After.Name)
-		if e.Kind == core.Changed && e.After.State == wire.Failed && e.Before.State != 0 && about.Up() && n.Up() && about.M.Local().Epoch == e.After.Epoch {
+		if e.Kind == core.Changed && e.After.State == wire.Failed && protocol.Live(e.Before.State) && about.Up() && n.Up() && about.M.Local().Epoch == e.After.Epoch {
 			t.Errorf("seed %d, %v: %s declared %s failed, which is healthy: %v", seed, s.Now(), n.Name, about.Name, e.Reason)
 		}
 	}

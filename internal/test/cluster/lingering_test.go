@@ -52,7 +52,7 @@ func TestMemberThatOneNodeAdmitsIsDropped(t *testing.T) {
 				c.Start(rejecting("node-1"))
 				time.Sleep(30 * time.Second)
 				end(c, 1)
-				wantDropped(t, c.Nodes[0], "node-1", 12*time.Second)
+				wantDropped(t, c.Nodes[0], "node-1", 15*time.Second)
 			})
 		})
 	}

@@ -16,7 +16,8 @@
 //
 // In a bubble of testing/synctest time is virtual, so a timeout of a minute
 // takes milliseconds, and a busy machine does not make the test fail. Without a
-// bubble the cluster runs in real time.
+// bubble the cluster runs in real time. In Go's FIPS 140-3 mode, crypto/rand can
+// panic in a bubble, because it takes entropy from the clock.
 //
 // # Layers
 //

@@ -38,13 +38,25 @@ func TestContractInARotation(t *testing.T) {
 	})
 }
 
+func TestNodesJoin(t *testing.T) {
+	key := newKey()
+	ann, bob := start("ann", key), start("bob", key)
+	defer ann.Close()
+	defer bob.Close()
+	if err := bob.Join(t.Context(), ann.Local().Addr); err != nil || len(bob.Members()) != 2 {
+		t.Errorf("bob lists %d members: %v", len(bob.Members()), err)
+	}
+}
+
 // The mode is fixed when a process starts, so the suite runs in a new process.
+// Its cluster runs in virtual time, where the mode finds no entropy, so
+// TestNodesJoin stands in for it.
 func TestContractInFIPSMode(t *testing.T) {
 	testenv.Slow(t)
 	if strings.Contains(os.Getenv("GODEBUG"), "fips140=only") {
 		t.Skip("this is the new process")
 	}
-	tests := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^TestContract$", "-test.v")
+	tests := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^(TestContract|TestNodesJoin)$", "-test.skip=TestContract/A_cluster", "-test.v")
 	tests.Env = append(os.Environ(), "GODEBUG=fips140=only")
 	out, err := tests.CombinedOutput()
 	if err != nil || !strings.Contains(string(out), "--- PASS: TestContract ") {

@@ -5,6 +5,8 @@ import (
 	"encoding/binary"
 	"strings"
 	"time"
+
+	"github.com/swim-go/swim/internal/protocol"
 )
 
 // A question is a broadcast on a channel of its own, and a reply a message that
@@ -16,7 +18,7 @@ import (
 //
 // Numbers are uvarints. A string follows its length, and a payload is the rest.
 const (
-	channel = "swim/query"
+	channel = protocol.QuestionChannel
 	version = 1
 	magic   = "\x00swim/query\x00"
 )

@@ -1,6 +1,10 @@
 package security
 
-import "time"
+import (
+	"time"
+
+	"github.com/swim-go/swim/internal/host"
+)
 
 // vouchedFor is the time for which a clock that peers agreed with is trusted
 // more than the wall clock, after the wall clock was set back.
@@ -18,8 +22,10 @@ const vouchedFor = time.Hour
 //     node's session would reject messages with the new time, and in a new
 //     session all receivers would. The clock continues from the old time.
 //
-// A peer that agrees with a wrong time may have the same error. So the clock
-// follows in the second case too, after vouchedFor.
+// But the peers that agreed with the old time may have had the same error. So in
+// the second case the clock follows as soon as a peer agrees with the wall clock,
+// and in any case after vouchedFor. In the former it stays in its sessions: peers
+// that were not corrected yet would reject new ones.
 type clock struct {
 	// read returns the wall clock and a monotonic clock. It is called with
 	// the lock of the sessions held.
@@ -31,6 +37,8 @@ type clock struct {
 	began   bool
 	setBack bool
 	since   time.Duration // when the wall clock was set back, if setBack
+	wall    int64         // its last reading
+	hint    reading       // of the first stranger that has agreed with it since, or zero
 }
 
 // reading is the state of a clock: the wall clock, the monotonic clock, and the
@@ -44,15 +52,19 @@ type reading struct {
 // started is the zero of the monotonic clock of systemTime.
 var started = time.Now()
 
-func systemTime() (int64, time.Duration) {
-	now := time.Now()
-	return now.Unix(), now.Sub(started)
+func systemTime() func() (int64, time.Duration) {
+	h := host.Next.Load()
+	return func() (int64, time.Duration) {
+		now := time.Now()
+		return h.Wall(now).Unix(), now.Sub(started)
+	}
 }
 
 // now reads the clock. While the clock continues from an old time, the
 // monotonic time that it returns can be up to a second late.
 func (c *clock) now(maxSkew time.Duration) reading {
 	unix, mono := c.read()
+	c.wall = unix
 	ran := int64((mono - c.last.mono) / time.Second)
 	ahead := unix - c.last.unix - ran
 	if !c.began || ahead > seconds(maxSkew) {
@@ -64,7 +76,7 @@ func (c *clock) now(maxSkew time.Duration) reading {
 		c.last.unix, c.last.mono = max(unix, c.last.unix), mono
 		return c.last
 	case !c.setBack:
-		c.setBack, c.since = true, mono
+		c.setBack, c.since, c.hint = true, mono, reading{}
 	}
 	if c.vouched && mono-c.since <= vouchedFor {
 		c.last.unix += ran
@@ -74,4 +86,22 @@ func (c *clock) now(maxSkew time.Duration) reading {
 	c.last = reading{unix, mono, c.last.turn + 1}
 	c.setBack, c.vouched = false, false
 	return c.last
+}
+
+// follow takes up the wall clock if that was set back and the time of a peer agrees
+// with it, and reports that. A stranger has to agree in two different seconds: a single
+// message may have been on its way since that time was right.
+func (c *clock) follow(stamp int64, stranger bool, maxSkew time.Duration) bool {
+	if !c.setBack || max(stamp-c.wall, c.wall-stamp) > seconds(maxSkew) {
+		return false
+	}
+	unix, mono := c.read()
+	if stranger && c.hint == (reading{}) {
+		c.hint = reading{unix: stamp, mono: mono}
+	}
+	if stranger && (stamp == c.hint.unix || mono-c.hint.mono < time.Second) {
+		return false
+	}
+	c.last.unix, c.last.mono, c.setBack = unix, mono, false
+	return true
 }

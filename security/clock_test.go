@@ -1,6 +1,7 @@
 package security
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -101,21 +102,92 @@ func TestClockPutRightIsFollowed(t *testing.T) {
 	}
 }
 
-// Two machines of a wrong clock vouch for each other. Put right, they are held
-// to be wrong for an hour, and not for ever.
-func TestClockIsFollowedInTheEnd(t *testing.T) {
+// aheadPair returns two nodes that have run for a day with clocks that are two
+// hours ahead.
+func aheadPair(t *testing.T) *pair {
 	p := newPair(t)
-	wrong := NewAESGCM(ringOf(t))
 	p.aTime.set(2 * time.Hour)
-	p.aTime.on(wrong)
-	expect(t, p.a, sealOf(t, wrong, "we agree"), nil)
-	p.aTime.set(-2 * time.Hour)
-	p.talk(t, envelope.ErrSkew, envelope.ErrSkew)
-	p.pass(59 * time.Minute)
-	p.talk(t, envelope.ErrSkew, envelope.ErrSkew)
-	p.pass(2 * time.Minute)
+	p.bTime.set(2 * time.Hour)
 	p.talk(t, nil, nil)
+	p.pass(24 * time.Hour)
+	p.talk(t, nil, nil)
+	return p
+}
+
+// Both clocks are corrected. A new node gets in at its second attempt, and the
+// other node follows the first. Nothing opens again.
+func TestCorrectedClocksAreFollowed(t *testing.T) {
+	p := aheadPair(t)
+	old := sealOf(t, p.a, "old")
+	expect(t, p.b, old, nil)
+	p.aTime.set(-2 * time.Hour)
+	p.bTime.set(-2 * time.Hour)
+	p.meets(t, envelope.ErrSkew, envelope.ErrSkew)
+	p.pass(time.Second)
+	p.meets(t, envelope.ErrSkew, nil)
 	p.meets(t, nil, nil)
+	p.talk(t, nil, nil)
+	if b := sealOf(t, p.b, ""); int64(stampOf(b)) != p.bTime.unix {
+		t.Errorf("the other node sends the time %d, want %d", stampOf(b), p.bTime.unix)
+	}
+	expect(t, p.b, old, envelope.ErrReplay)
+}
+
+// One clock is corrected, soon after the two nodes have met. The other node still
+// opens its messages of both sizes.
+func TestPeerOfACorrectedClock(t *testing.T) {
+	p := newPair(t)
+	p.aTime.set(2 * time.Hour)
+	p.bTime.set(2 * time.Hour)
+	p.talk(t, nil, nil)
+	p.aTime.set(-2 * time.Hour)
+	right := NewAESGCM(ringOf(t))
+	p.aTime.on(right)
+	expect(t, p.a, sealOf(t, right, ""), envelope.ErrSkew)
+	p.pass(time.Second)
+	expect(t, p.a, sealOf(t, right, ""), nil)
+	p.talk(t, nil, nil)
+	expect(t, p.b, sealOf(t, p.a, strings.Repeat("x", 2*bulkBytes)), nil)
+}
+
+// Without a peer that agrees, a clock that was set back is followed after an hour.
+func TestClockIsFollowedInTheEnd(t *testing.T) {
+	p := aheadPair(t)
+	p.aTime.set(-2 * time.Hour)
+	for _, step := range []struct{ pass, ahead time.Duration }{{0, 2 * time.Hour}, {59 * time.Minute, 2 * time.Hour}, {2 * time.Minute, 0}} {
+		p.pass(step.pass)
+		if got := int64(stampOf(sealOf(t, p.a, ""))) - p.aTime.unix; got != seconds(step.ahead) {
+			t.Errorf("after %v more it is %d s ahead, want %v", step.pass, got, step.ahead)
+		}
+	}
+}
+
+// A sender is rolled back, and uses its counters again. Its new messages open once,
+// and those of its lost future do not open again.
+func TestSenderThatWasRolledBack(t *testing.T) {
+	p := newPair(t)
+	p.talk(t, nil, nil)
+	saved := p.a.sending
+	var future [][]byte
+	for range 5 {
+		p.pass(time.Second)
+		future = append(future, sealOf(t, p.a, "future"))
+		expect(t, p.b, future[len(future)-1], nil)
+	}
+	p.a.sending = saved
+	p.talk(t, envelope.ErrReplay, nil) // within the same second, it may be one
+	p.pass(time.Second)
+	again := sealOf(t, p.a, "again")
+	expect(t, p.b, again, nil)
+	expect(t, p.b, again, envelope.ErrReplay)
+	for _, sealed := range future {
+		expect(t, p.b, sealed, envelope.ErrSkew)
+	}
+	p.a.Renew()
+	if next := sealOf(t, p.a, ""); sessionOf(next) == sessionOf(again) {
+		t.Error("the session goes on after Renew")
+	}
+	p.talk(t, nil, nil)
 }
 
 func TestTimesOfASessionNeverGoBack(t *testing.T) {

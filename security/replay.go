@@ -30,18 +30,40 @@ func (t *sessions) accept(a *arrival) error {
 		}
 	}
 	stamp := near(s.newest, a.time)
-	if stamp <= s.floor {
+	if stamp <= s.floor || a.counter < s.first && stamp <= s.stale {
 		return envelope.ErrSkew
 	}
-	if t.behind(s, a) || !t.window(s, a.key.id, now).add(a.counter) {
+	w := t.window(s, a.key.id, now)
+	if (t.behind(s, a) || !w.add(a.counter)) && !(t.rollBack(s, stamp, now) && w.add(a.counter)) {
 		return envelope.ErrReplay
 	}
 	s.newest, s.heard = max(s.newest, stamp), now.mono
 	s.key, s.box = a.key, a.box
-	if !slices.Contains(t.ours[:], a.id) && t.inRange(stamp, now) {
+	if w.newest == a.counter {
+		s.latest = stamp
+	}
+	switch {
+	case slices.Contains(t.ours[:], a.id):
+	case t.inRange(stamp, now):
 		t.clock.vouched = true
+	case w.newest == a.counter:
+		t.clock.follow(stamp, false, t.maxSkew)
 	}
 	return nil
+}
+
+// rollBack forgets the counters of a session if a message with a used one has a later
+// time than any before, and reports that. It is no replay then: its sender was rolled
+// back to a snapshot. The earlier messages stay out by their times.
+func (t *sessions) rollBack(s *session, stamp int64, now reading) bool {
+	if stamp <= s.newest || s.newest > now.unix || !t.inRange(stamp, now) { // the floor is never in the future
+		return false
+	}
+	s.floor = max(s.floor, s.newest)
+	for i := range s.windows {
+		s.windows[i].window = window{}
+	}
+	return true
 }
 
 // admit enters the session of a message if that is recent, by the clock of this
@@ -50,13 +72,16 @@ func (t *sessions) accept(a *arrival) error {
 // not open again.
 func (t *sessions) admit(a *arrival, now reading) (*session, error) {
 	stamp, floor := near(now.unix, a.time), t.floor
+	if !t.inRange(stamp, now) && t.clock.follow(stamp, true, t.maxSkew) {
+		now = t.clock.last
+	}
 	if !t.inRange(stamp, now) {
 		twin := t.known[a.id.twin()]
 		if twin == nil || !t.opens(twin) {
 			return nil, envelope.ErrSkew
 		}
 		// As in a known session, the sender's clock may have stepped ahead.
-		sendersTime := twin.newest + seconds(now.mono-twin.heard)
+		sendersTime := twin.latest + seconds(now.mono-twin.heard)
 		floor = max(floor, twin.floor)
 		if stamp < sendersTime-seconds(t.maxSkew) {
 			return nil, envelope.ErrSkew
@@ -67,10 +92,9 @@ func (t *sessions) admit(a *arrival, now reading) (*session, error) {
 	}
 	// If the session began long before this node, messages that were
 	// recorded long ago stay out too: those of a correct sender do not
-	// arrive minutes apart. The floor is never in the future, or an attacker
+	// arrive minutes apart. No such limit is in the future, or an attacker
 	// could silence the sender beyond the removal of a leaked key.
-	floor = max(floor, min(stamp-seconds(t.maxSkew), now.unix)-1)
-	s := &session{id: a.id, newest: stamp, floor: floor}
+	s := &session{id: a.id, newest: stamp, floor: floor, first: a.counter, stale: min(stamp-seconds(t.maxSkew), now.unix) - 1}
 	if !t.enter(s, now) {
 		return nil, envelope.ErrSessions
 	}

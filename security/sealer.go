@@ -55,15 +55,17 @@ const (
 // does no harm to membership, since newer claims override old ones, and a
 // message of Node.Send is bound to one process of its receiver.
 //
-// Nodes that know each other do not need clocks. If a correct clock is set back
-// by more than the maximum skew, the sealer ignores that for an hour.
+// Nodes that know each other do not need clocks. If a clock that peers agreed with
+// is set back by more than the maximum skew, the sealer ignores that until a peer
+// agrees with the new time, or for an hour.
 //
 // # Copies of a process
 //
-// A virtual machine that is resumed twice from one snapshot continues as two
-// nodes with the same name, keys and counters. Receivers take the messages of
-// one for replays of the other's, and a message that one has opened still opens
-// at the other. Start the node after resuming, or restart it then.
+// A virtual machine that is rolled back to a memory snapshot uses counters again.
+// Its messages open as soon as its clock is right, and the node then renews the
+// sealer. A snapshot that is resumed twice continues as two nodes with the same
+// name and keys, and a message that one has opened still opens at the other. Start
+// the node after resuming such a snapshot, or restart it then.
 //
 // A nonce that both used would reveal its messages, so each nonce has 56 fresh
 // random bits. Those differ only if the system notices that it was copied, as
@@ -97,7 +99,7 @@ func newSealer(keys *Keyring, a algorithm) *KeyedSealer {
 		keys = new(Keyring)
 	}
 	s := &KeyedSealer{keys: keys, algorithm: a, random: fresh}
-	s.received.init(systemTime)
+	s.received.init(systemTime())
 	s.received.retired = func(id keyID) bool { return keys.find(id) == nil }
 	return s
 }
@@ -140,6 +142,14 @@ func (s *KeyedSealer) SetMaxSkew(d time.Duration) {
 
 // Prompt reports that Seal never waits, as [swim.Sealer] describes.
 func (*KeyedSealer) Prompt() bool { return true }
+
+// Renew begins new sessions, with new counters. The node calls it, as [swim.Sealer]
+// describes.
+func (s *KeyedSealer) Renew() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.sending = [lanes]sending{}
+}
 
 // Overhead implements [swim.Sealer].
 func (s *KeyedSealer) Overhead() int { return sealBytes }
@@ -206,11 +216,9 @@ const (
 	lanes = 2
 )
 
-// sending is a session that this node sends in. Its times never go back while
-// its counter goes forward. Otherwise: if messages 6 to 10 had earlier times
-// than message 5, an attacker could withhold 5, wait until receivers forget the
-// session because of the times of 6 to 10, have it admitted again by 5, and
-// replay 6 to 10.
+// sending is a session that this node sends in. Its times only go back if peers
+// know it by the old ones; see clock. A recorded message with a time in the future
+// admits its session once that time has come, and with it all later messages.
 type sending struct {
 	id      sessionID
 	counter uint64

@@ -44,6 +44,11 @@ type session struct {
 	newest  int64         // latest time in its messages
 	heard   time.Duration // monotonic time of the last arrival
 	floor   int64         // messages up to that time may be replays
+	latest  int64         // the time in the message with the highest counter
+	// Messages before the first one that has arrived are too old up to the time
+	// stale. Later ones may have any time, since the sender's clock can be corrected.
+	first uint64
+	stale int64
 }
 
 // keyWindow is the window for the messages that were sealed with one key. An

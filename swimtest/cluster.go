@@ -1,6 +1,7 @@
 package swimtest
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"slices"
@@ -14,6 +15,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 	"github.com/swim-go/swim"
+	"github.com/swim-go/swim/internal/memnet"
 	"github.com/swim-go/swim/internal/node"
 	"github.com/swim-go/swim/internal/unwrap"
 	"github.com/swim-go/swim/transport"
@@ -162,6 +164,10 @@ func (c *Cluster) awaitWatches() {
 // Start starts one more node, which joins the others. It does not wait until
 // all of them know it: see [Cluster.AwaitMembers]. configure is that of
 // [NewCluster].
+//
+// During a partition the node joins the side that it reaches. If it reaches no
+// running node, Start returns all the same, and the node keeps trying. A node
+// that is rejected ends the test.
 func (c *Cluster) Start(configure func(i int, cfg *swim.Config)) *swim.Node {
 	c.t.Helper()
 	i := len(c.Nodes)
@@ -190,13 +196,35 @@ func (c *Cluster) Start(configure func(i int, cfg *swim.Config)) *swim.Node {
 	if c.started != nil {
 		c.started <- n
 	}
-	if running := c.Running(); len(running) > 0 {
-		if err := n.Join(c.t.Context(), running[0].Local().Addr); err != nil {
-			c.t.Fatalf("%s joins: %v", cfg.Name, err)
-		}
-	}
+	c.join(n, cfg.Transport.Addr())
 	c.Nodes, c.addrs = append(c.Nodes, n), append(c.addrs, cfg.Transport.Addr())
 	return n
+}
+
+// join joins n, which listens at addr, through a running node that it reaches.
+func (c *Cluster) join(n *swim.Node, addr string) {
+	c.t.Helper()
+	var all []string
+	for _, other := range c.Running() {
+		seed := other.Local().Addr
+		if all = append(all, seed); !memnet.Cut(c.Network, addr, c.addrs[slices.Index(c.Nodes, other)]) {
+			if err := n.Join(c.t.Context(), seed); err != nil {
+				c.t.Fatalf("%s joins: %v", n.Local().Name, err)
+			}
+			return
+		}
+	}
+	if len(all) == 0 {
+		return
+	}
+	go func() { // until the node stops, as it does with the test
+		for errors.Is(n.Join(context.Background(), all...), swim.ErrNotJoined) {
+			select {
+			case <-time.After(time.Second):
+			case <-n.Done():
+			}
+		}
+	}()
 }
 
 // Running returns the nodes that have neither left nor stopped, and are not

@@ -260,3 +260,19 @@ func (l *log) contains(text string) bool {
 	defer l.mu.Unlock()
 	return slices.ContainsFunc(l.lines, func(line string) bool { return strings.Contains(line, text) })
 }
+
+// A node joins the side that it reaches, or any one when the partition has healed.
+func TestStartDuringPartition(t *testing.T) {
+	testenv.Virtual(t, func(t *testing.T) {
+		c := swimtest.NewCluster(t, 3, nil)
+		c.Network.Partition([]string{"node-0"}, []string{"node-1", "node-2", "node-3"}, []string{"node-4"})
+		began := time.Now()
+		reaching, alone := c.Start(nil), c.Start(nil)
+		if _, ok := reaching.Member("node-1"); !ok || len(alone.Members()) != 1 || time.Since(began) > time.Second {
+			t.Errorf("after %v they list %v and %v", time.Since(began), reaching.Members(), alone.Members())
+		}
+		time.Sleep(time.Minute)
+		c.Network.Heal()
+		c.AwaitMembers()
+	})
+}

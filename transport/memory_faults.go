@@ -3,6 +3,8 @@ package transport
 import (
 	"math/rand/v2"
 	"time"
+
+	"github.com/swim-go/swim/internal/memnet"
 )
 
 // Faults describes how a link treats packets. The zero value is a perfect link.
@@ -169,6 +171,15 @@ func (n *MemoryNetwork) Heal() {
 		clear(t.cuts)
 		clear(t.isolated)
 	})
+}
+
+func init() {
+	memnet.Cut = func(network any, a, b string) bool {
+		n := network.(*MemoryNetwork)
+		n.mu.Lock()
+		defer n.mu.Unlock()
+		return n.faults.cut(a, b) || n.faults.cut(b, a)
+	}
 }
 
 // change changes the cuts. It first delivers the data of streams that has

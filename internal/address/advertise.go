@@ -20,6 +20,27 @@ func Reachable(bound netip.AddrPort) netip.AddrPort {
 	return netip.AddrPortFrom(choose(all, defaultSources(all), want4, want6), bound.Port())
 }
 
+// maxOthers is the maximum number of addresses that Others returns.
+const maxOthers = 8
+
+// Others returns the addresses of this machine with the port of own, the likeliest
+// first. seen is the source of its packets, as a peer reports it. A node on loopback,
+// or with a notation of its own, has none.
+func Others(own, seen string) (others []string) {
+	at, err := netip.ParseAddrPort(own)
+	if err != nil || at.Addr().IsLoopback() {
+		return nil
+	}
+	source, _ := netip.ParseAddrPort(seen) // no address equals an invalid one
+	all := hostAddrs()
+	usable := rank(all, defaultSources(all), true, true)
+	slices.SortStableFunc(usable, func(a, b hostAddr) int { return first(a.Addr() == source.Addr(), b.Addr() == source.Addr()) })
+	for _, a := range usable[:min(len(usable), maxOthers)] {
+		others = append(others, netip.AddrPortFrom(a.Addr(), at.Port()).String())
+	}
+	return others
+}
+
 // families reports which families a socket on all addresses accepts. One on [::]
 // also accepts IPv4, except where the system separates the two.
 func families(unspecified netip.Addr) (want4, want6 bool) {
@@ -46,18 +67,23 @@ var (
 // IPv4 address of a bridge, which no other machine can reach. Link-local
 // addresses are left out, because they need the name of an interface on the peer.
 func choose(all []hostAddr, sources []netip.Addr, want4, want6 bool) netip.Addr {
+	switch usable := rank(all, sources, want4, want6); {
+	case len(usable) > 0:
+		return usable[0].Addr()
+	case want4:
+		return netip.AddrFrom4([4]byte{127, 0, 0, 1})
+	}
+	return netip.IPv6Loopback()
+}
+
+// rank returns the addresses that other machines may reach, in the order of choose.
+func rank(all []hostAddr, sources []netip.Addr, want4, want6 bool) []hostAddr {
 	usable := slices.DeleteFunc(slices.Clone(all), func(a hostAddr) bool {
 		ip := a.Addr()
 		return a.flags&net.FlagUp == 0 || !ip.IsGlobalUnicast() || translated.Contains(ip) || ip.Is4() && !want4 || ip.Is6() && !want6
 	})
-	if len(usable) == 0 {
-		if want4 {
-			return netip.AddrFrom4([4]byte{127, 0, 0, 1})
-		}
-		return netip.IPv6Loopback()
-	}
 	private := func(ip netip.Addr) bool { return ip.IsPrivate() || shared.Contains(ip) }
-	return slices.MinFunc(usable, func(a, b hostAddr) int {
+	slices.SortFunc(usable, func(a, b hostAddr) int {
 		x, y := a.Addr(), b.Addr()
 		return cmp.Or(
 			first(isDefault(all, sources, a.nic), isDefault(all, sources, b.nic)),
@@ -68,7 +94,8 @@ func choose(all []hostAddr, sources []netip.Addr, want4, want6 bool) netip.Addr 
 			first(private(x), private(y)),
 			x.Compare(y),
 		)
-	}).Addr()
+	})
+	return usable
 }
 
 // isDefault reports whether an interface has the source of a default route.

@@ -326,20 +326,31 @@ type repair struct {
 // moment ago are probably on their way to the member.
 func (r *repair) send(o *origin, from uint64, theirs *entry) {
 	m := r.m
-	for _, it := range o.items[o.find(from):] {
-		if it.missing || it.lost || m.now-it.came < m.cfg.Interval || theirs.has(it.b.Seq) {
-			continue
-		}
-		if r.msg == nil || it.size > r.room {
-			if r.packets == 0 {
-				return
-			}
-			r.packets--
-			r.msg = m.newPacket(r.to, protocol.Fetched)
-			r.room = m.freeBytes(r.msg)
-		}
-		r.msg.Broadcasts = append(r.msg.Broadcasts, it.form())
-		r.room -= it.size
-		m.stats.Repaired++
+	if theirs.next == 0 && theirs.known == 0 && !m.isLive(o) { // it will begin with 1; see startLate
+		from = 1
 	}
+	if !r.sendVoids(o, from, theirs) {
+		return
+	}
+	for _, it := range o.items[o.find(from):] {
+		if !it.missing && !it.lost && m.now-it.came >= m.cfg.Interval && !theirs.has(it.b.Seq) && !r.add(it.form(), it.size) {
+			return
+		}
+	}
+}
+
+// add adds a broadcast of that size. It returns false if there is no space left.
+func (r *repair) add(b wire.Broadcast, size int) bool {
+	if r.msg == nil || size > r.room {
+		if r.packets == 0 {
+			return false
+		}
+		r.packets--
+		r.msg = r.m.newPacket(r.to, protocol.Fetched)
+		r.room = r.m.freeBytes(r.msg)
+	}
+	r.msg.Broadcasts = append(r.msg.Broadcasts, b)
+	r.room -= size
+	r.m.stats.Repaired++
+	return true
 }

@@ -50,7 +50,7 @@
 //     marks in pings and acks differ (members.go).
 //  5. A missing broadcast delays the later ones for 25 intervals, for 5 if
 //     another member says that it is gone, and for 40 if it is being fetched.
-//     Then the gap is delivered.
+//     Then the gap is delivered. Questions leave none (void.go).
 //
 // A node that takes a new epoch begins another origin. The broadcasts of the last
 // one are still sent and kept, as those of a process that was restarted.

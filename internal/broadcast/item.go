@@ -124,7 +124,10 @@ func (m *Machine) void(it *item) {
 // lose gives up the payload of an announced broadcast. Others may have it, so
 // they are not told that it is void.
 func (m *Machine) lose(it *item) {
-	m.void(it)
+	question := it.b.Channel == protocol.QuestionChannel
+	if m.void(it); question {
+		return
+	}
 	it.lost = true
 	it.origin.torn = max(it.origin.torn, it.b.Seq+1)
 }

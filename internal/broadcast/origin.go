@@ -32,6 +32,7 @@ type origin struct {
 	held   int           // of them at next or above
 	since  time.Duration // when the wait for next began
 	keys   map[string]uint64
+	voids  []span // see void.go
 	listed uint64 // number of the last list that had it
 	counts bool   // in the mark
 	mark   uint32 // its part of Machine.mark
@@ -195,7 +196,8 @@ func (m *Machine) hear(bs []wire.Broadcast, via *wire.Member, repair bool) {
 			m.hearOwn(b, &local)
 			continue
 		}
-		if _, ok := m.speaker(b.Origin, b.Epoch); !ok {
+		// A gap is also told for a process that has long ended.
+		if _, ok := m.speaker(b.Origin, b.Epoch); !ok && (!protocol.IsVoid(b) || m.byLife[life{b.Origin, b.Epoch}] == nil) {
 			m.stats.Refused++
 			continue
 		}

@@ -109,6 +109,7 @@ func (m *Machine) deliver(o *origin) {
 			o.end = o.next
 		}
 		o.held--
+		o.noteVoid(it)
 		if it.lost {
 			m.stats.Missed++
 			o.gap++

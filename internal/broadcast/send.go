@@ -47,6 +47,7 @@ func (m *Machine) Broadcast(now time.Duration, channel, key string, payload []by
 	it := m.newItem(o, &b, &local)
 	it.missing = false
 	o.put(it)
+	o.noteVoid(it)
 	o.next, o.since = o.next+1, m.now
 	m.stats.Sent++
 	m.lastNews = m.now

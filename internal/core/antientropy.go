@@ -11,6 +11,7 @@ import (
 //
 //	join.go, sync.go  whole lists, for a node that joins or lacks most rows
 //	digest.go         four bytes in each ping and ack show a difference
+//	agreement.go      counts the members with the same digest
 //	compare.go        finds the rows that differ, at a cost that depends on those
 //	restart.go        compares at once with a member that has restarted
 //	userstate.go      does the same for the states of the users

@@ -27,6 +27,7 @@ type conflict struct {
 	listed bool
 	epoch  uint64        // of the last reported process
 	nextAt time.Duration // the earliest time for another report
+	askAt  time.Duration // the same for doubtConflict
 }
 
 // successor is the later process at the local address that this one yields to.
@@ -75,7 +76,7 @@ func (r *refutation) applyLaterEpoch(u *wire.Update) {
 		if u.Epoch >= r.successor.claim.Epoch {
 			r.successor = successor{}
 		}
-		r.reportConflict(strings.Clone(u.Addr), u.Epoch)
+		r.doubtConflict(u)
 	case r.yields() || live && r.conflict.listed:
 		r.yieldTo(u)
 	default:
@@ -149,6 +150,20 @@ func (r *refutation) ackEpoch() (uint64, bool) {
 	}
 	s := &r.successor
 	return s.claim.Epoch, r.now-s.activeAt < activePeriods*r.ProbeInterval
+}
+
+// doubtConflict handles the word of a member that a later process runs at another
+// address. Soon after a start that may be a predecessor which has ended, if the clock
+// was set back. So it is told of this process, and its own response is the report.
+func (r *refutation) doubtConflict(u *wire.Update) {
+	if r.now-r.born >= yieldPeriods*r.ProbeInterval || r.conflict.epoch == u.Epoch || r.NoReminders {
+		r.reportConflict(strings.Clone(u.Addr), u.Epoch)
+	} else if r.now >= r.conflict.askAt {
+		r.conflict.askAt = r.now + r.ProbeInterval
+		msg := r.out.newPacket(strings.Clone(u.Addr), protocol.Gossip)
+		*protocol.Receiver(msg) = protocol.NameHash(r.cfg.Name) // another node may have the address by now
+		r.out.addUpdate(msg, r.claim())
+	}
 }
 
 // reportConflict reports another process with the local name, once for each

@@ -106,9 +106,10 @@ func TestRespondingInPlaceOfTheSuccessor(t *testing.T) {
 // every few periods.
 func TestRemindersOfAConflict(t *testing.T) {
 	const periods = 3*core.ConflictPeriods + 2
-	for name, want := range map[string]int{"reported": 3, "only contacted": 0, "reported once": 0, "ended": 0, "left": 0, "guest": 0} {
+	for name, want := range map[string]int{"reported": 4, "only contacted": 0, "reported once": 1, "ended": 0, "left": 0, "guest": 0} {
 		b, other := newBench(t, func(c *core.Config) { c.NoReminders = name == "guest" }), later(9, 0, wire.Alive)
 		other.Addr = "elsewhere"
+		b.until(time.Minute) // a young process would doubt the report
 		b.meet("b")
 		reminders := 0
 		for i := range periods {

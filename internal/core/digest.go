@@ -1,7 +1,6 @@
 package core
 
 import (
-	"slices"
 	"time"
 
 	"github.com/swim-go/swim/internal/protocol"
@@ -81,43 +80,4 @@ func (a *antiEntropy) noteDigest(with wire.Ref, digest uint32) {
 // does not compare all the time.
 func (a *antiEntropy) compareInterval() time.Duration {
 	return a.ProbeInterval * time.Duration(2+a.table.live/256)
-}
-
-// agreement lists the members that responded with the local digest, one after
-// another. It starts again when the local digest changes.
-type agreement struct {
-	view    uint32
-	with    []wire.Ref
-	differs string // the last member that responded with another digest, or ""
-}
-
-// agreeWanted is the number of members that have to agree, if there are so
-// many. One is not enough: it may lack the same member, because this node has
-// its list from there.
-const agreeWanted = 3
-
-// noteAgreement records the digest in an ack, which may have come through a
-// relay.
-func (a *antiEntropy) noteAgreement(with wire.Ref, digest uint32) {
-	ag, own := &a.agreement, a.detector.digest()
-	if digest <= protocol.NoView {
-		return
-	}
-	if digest != own || ag.view != own {
-		ag.view, ag.with, ag.differs = own, ag.with[:0], ""
-	}
-	switch {
-	case digest != own:
-		ag.differs = a.table.name(with)
-	case len(ag.with) < agreeWanted && !slices.Contains(ag.with, with):
-		ag.with = append(ag.with, with)
-	}
-}
-
-// agreed returns the agreement with the current digest.
-func (a *antiEntropy) agreed() (have, want int, differs string) {
-	if a.agreement.view == a.detector.digest() {
-		have, differs = len(a.agreement.with), a.agreement.differs
-	}
-	return have, min(agreeWanted, a.table.peers()), differs
 }

@@ -33,7 +33,9 @@ type input struct {
 	answer   bool     // the message shows that the sender hears this node
 	direct   bool     // the sender has turned to this process: it joins, or has a message for it
 	unvetted bool     // the message is an ack that answers nothing; see vetRestart
-	refusal  error    // the reason for which an update of the sender about itself is not admitted
+	// overtaken is the number of a later request of the sender, or 0; see rollback.go.
+	overtaken uint32
+	refusal   error // the reason for which an update of the sender about itself is not admitted
 
 	// vetted is the update that vetSender has passed to Config.Admit, or nil,
 	// and verdict is the result.

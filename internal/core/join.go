@@ -213,6 +213,17 @@ func (a *antiEntropy) failJoin(from Path, seq uint32, result Event) {
 	}
 }
 
+// receiveOwn processes a request of this node that has come back to it. The node
+// sends some over streams by itself, and tells by the sender of their response.
+func (a *antiEntropy) receiveOwn(from Path, msg *wire.Message) {
+	if msg.Kind == protocol.Sync || msg.Kind == protocol.Compare {
+		a.failJoin(from, msg.Seq, Event{Kind: Looped})
+	}
+	if from.Stream && (msg.Kind == protocol.Compare || msg.Kind == protocol.Visit) {
+		a.out.newResponse(from, protocol.SyncReply).Seq = msg.Seq
+	}
+}
+
 // receiveRefusal processes the message that another node does not admit this
 // one. Without a matching request it may be forged, as any packet, so it is
 // only reported.

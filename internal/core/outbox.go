@@ -170,6 +170,9 @@ func (o *outbox) add(p Packet, kind uint8) *wire.Message {
 	if o.cfg.Mark != nil && (kind == protocol.Ping || kind == protocol.Ack) {
 		*protocol.Mark(msg) = uint64(o.cfg.Mark())
 	}
+	if p.Reply && (kind == protocol.Ack || kind == protocol.SyncReply || kind == protocol.Receipt) {
+		protocol.SetLatestSeq(msg, o.in.overtaken)
+	}
 	p.Msg = msg
 	o.packets = append(o.packets, p)
 	return msg

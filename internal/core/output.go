@@ -113,6 +113,15 @@ const (
 	// Dismissed: the user of By has dismissed the failed member After. Users see
 	// it as left until its next change.
 	Dismissed
+	// Looped: the Join with number Seq has ended, because its address leads to
+	// this node.
+	Looped
+	// RolledBack: the member By has seen a later state of this process, which has
+	// therefore begun another epoch.
+	RolledBack
+	// Moved: the member By has reached this node at the address Text, which it
+	// announces from now on.
+	Moved
 )
 
 // Event is one change or message that a Machine reports to its node.

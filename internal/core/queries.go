@@ -122,6 +122,9 @@ func (m *Machine) Agrees() bool {
 // address that it announces.
 func (m *Machine) Unreached() bool { return m.refutation.reach.unreached }
 
+// Reached reports whether a message has ever arrived at that address.
+func (m *Machine) Reached() bool { return m.refutation.reach.proven }
+
 // OnProbation reports whether this node is declared failed and waits before it
 // refutes that.
 func (m *Machine) OnProbation() bool { return m.refutation.probation.waiting }

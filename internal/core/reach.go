@@ -1,6 +1,7 @@
 package core
 
 import (
+	"cmp"
 	"time"
 
 	"github.com/swim-go/swim/internal/protocol"
@@ -47,12 +48,15 @@ type reach struct {
 type addressCheck struct {
 	seq      uint32 // of all its requests, 0 if there is no check
 	to       string // "" requests each ping from a random member
+	trial    string // the address to check in place of the announced one; see move.go
+	joined   bool   // this node has joined through to
 	most     int    // the maximum number of requests
 	sent     int
 	last     string // the address that got the last request
 	streamed bool   // that request went over a stream
 	nacks    int
 	by       string // the sender of the last nack
+	nackFrom string // its address
 	source   string // the address that it sends responses to
 	nextAt   time.Duration
 }
@@ -98,7 +102,7 @@ func (r *refutation) isProven() bool {
 
 // requestOnePing requests a ping that belongs to no check.
 func (r *refutation) requestOnePing(to string) {
-	if !r.isProven() {
+	if !r.isProven() && r.reach.check.trial == "" {
 		r.requestPing(r.out.newPacket(to, protocol.PingReq), r.nextSeq())
 	}
 }
@@ -109,8 +113,10 @@ func (r *refutation) checkAddress(to string) bool {
 	if r.isProven() || r.table.self().state == wire.Left {
 		return false
 	}
-	if r.reach.check.seq == 0 {
+	// A check through a member that announces a wrong address too gets no response.
+	if c := &r.reach.check; c.seq == 0 || !c.joined && c.nacks == 0 && c.trial == "" {
 		r.startCheck(to, checkTries)
+		c.joined = true
 	}
 	return true
 }
@@ -152,7 +158,7 @@ func (r *refutation) advanceCheck() {
 		return
 	}
 	to := c.to
-	if witness, ok := r.table.find(r.reach.witness); ok && r.table.peer(witness) && c.sent == 0 {
+	if witness, ok := r.table.find(r.reach.witness); ok && r.table.peer(witness) && c.sent == 0 && c.trial == "" {
 		to = r.table.addr(witness)
 	}
 	if to == "" {
@@ -192,7 +198,7 @@ func (r *refutation) checkOverStream() bool {
 func (r *refutation) requestPing(msg *wire.Message, seq uint32) {
 	msg.Seq, msg.Target = seq, r.cfg.Name
 	self, latest := wire.Update{Member: r.table.member(wire.Self)}, r.identity()
-	self.Addr, self.Meta, self.Token = latest.Addr, latest.Meta, latest.Token
+	self.Addr, self.Meta, self.Token = cmp.Or(r.reach.check.trial, latest.Addr), latest.Meta, latest.Token
 	if !r.out.addUpdate(msg, self) {
 		r.out.retract()
 	}
@@ -203,7 +209,9 @@ func (r *refutation) requestPing(msg *wire.Message, seq uint32) {
 func (r *refutation) endCheck() {
 	c := r.reach.check
 	r.reach.check = addressCheck{nextAt: noDeadline}
-	r.reach.unreached = r.reach.unreached || c.nacks > 0
+	if c.nacks > 0 && c.trial == "" {
+		r.noteUnreached(&c)
+	}
 	r.out.event(Event{Kind: AddressChecked, By: c.by, Text: c.source})
 	if !r.reach.unreached {
 		return
@@ -211,7 +219,10 @@ func (r *refutation) endCheck() {
 	if r.ReconnectInterval > 0 {
 		r.reach.check.nextAt = r.now + r.reconnectInterval()
 	}
-	r.admitSuspicion()
+	if c.trial == "" {
+		r.admitSuspicion()
+	}
+	r.tryOtherAddr()
 }
 
 // stopCheck ends a check without a result, and forgets what is known about the
@@ -225,12 +236,15 @@ func (r *refutation) stopCheck() {
 
 // receiveCheckNack processes the message that this node did not respond to a
 // ping at its announced address. It returns false if that belongs to no check.
-func (r *refutation) receiveCheckNack(msg *wire.Message) bool {
+func (r *refutation) receiveCheckNack(from Path, msg *wire.Message) bool {
 	c := &r.reach.check
 	if c.seq == 0 || msg.Seq != c.seq || msg.Target != r.cfg.Name {
 		return false
 	}
-	c.nacks++
+	c.nacks, c.nackFrom = c.nacks+1, from.Addr
+	if r.cfg.OneWay || from.Stream { // that is the end of a connection
+		c.nackFrom = c.last
+	}
 	c.by, c.source = r.table.keepName(msg.Sender.Name), string(msg.Payload[:min(len(msg.Payload), protocol.MaxAddrBytes)])
 	switch {
 	case c.streamed && c.nacks == 1:
@@ -263,6 +277,7 @@ func (r *refutation) noteMessage(from Path, msg *wire.Message) {
 	if !isAddressed(msg) {
 		return
 	}
+	r.acceptTrial(from, msg)
 	r.reach.proven, r.reach.provenAt = true, r.now
 	if r.reach.witness != msg.Sender.Name {
 		r.reach.witness = r.table.keepName(msg.Sender.Name)

@@ -23,9 +23,7 @@ func (m *Machine) accept(from Path, msg *wire.Message) bool {
 	if msg.Sender.Name == m.cfg.Name {
 		if msg.Sender.Epoch == m.table.epoch() {
 			m.stats.MessagesReflected++
-			if msg.Kind == protocol.Sync || msg.Kind == protocol.Compare { // no other node will respond
-				m.antiEntropy.failJoin(from, msg.Seq, Event{Kind: Unanswered})
-			}
+			m.antiEntropy.receiveOwn(from, msg)
 		} else {
 			m.receiveFromNamesake(from, msg)
 		}

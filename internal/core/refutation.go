@@ -30,7 +30,9 @@ type refutation struct {
 	namesake  namesake
 	probation probation
 	reach     reach
-	withheld  bool // a change of the local member is not gossiped yet
+	move      move
+	epochSeq  uint32 // the first request number of this epoch
+	withheld  bool   // a change of the local member is not gossiped yet
 }
 
 // told is what the message in hand has said about this node.
@@ -95,6 +97,8 @@ func (r *refutation) applyClaim(u *wire.Update) {
 		// Another process has the local name and epoch. Refuting its updates
 		// would increase both incarnations without end.
 		r.reportConflict(strings.Clone(u.Addr), u.Epoch)
+	case u.Incarnation > self.Incarnation && r.cfg.Rollbacks: // only this process raises it
+		r.leaveFuture()
 	case r.reach.unreached:
 		r.withholdRefutation(u)
 	case r.told.accused && r.reach.check.awaitsStream():
@@ -162,7 +166,7 @@ func (r *refutation) refute(before wire.Member) {
 // this process cannot be refuted in the current one.
 func (r *refutation) startEpoch(epoch uint64) {
 	identity := *r.table.self().identity
-	identity.Epoch = epoch
+	identity.Epoch, r.epochSeq = epoch, r.nextSeq()
 	r.table.setSelf(r.table.keepIdentity(identity), 0)
 }
 

@@ -1,6 +1,7 @@
 package core
 
 import (
+	"cmp"
 	"time"
 
 	"github.com/swim-go/swim/internal/protocol"
@@ -11,6 +12,7 @@ import (
 // acknowledged.
 type reliableSend struct {
 	seq     uint32
+	stamp   uint32 // see receivedID
 	ref     wire.Ref
 	name    string
 	epoch   uint64
@@ -22,10 +24,12 @@ type reliableSend struct {
 	refused bool // the port of the member has refused its stream
 }
 
-// receivedID identifies a payload that this node has received.
+// receivedID identifies a payload that this node has received. Its number is not
+// enough, even with the epoch: a sender that was rolled back uses numbers again, and
+// may take a new epoch between two attempts. So it adds a hash of the time.
 type receivedID struct {
 	name  string
-	epoch uint64
+	stamp uint64 // the sender's epoch if the message has none
 	seq   uint32
 }
 
@@ -65,6 +69,7 @@ func (ms *messages) sendReliable(name string, payload []byte) (seq uint32, known
 	p := reliableSend{
 		seq: ms.nextSeq(), ref: ref, name: ms.table.name(ref), epoch: ms.table.row(ref).identity.Epoch,
 		payload: payload, sentAt: ms.now, endAt: ms.now + SendTimeout,
+		stamp: max(uint32(mix(ms.table.epoch()+mix(uint64(ms.now)))), 1),
 	}
 	ms.transmit(&p)
 	ms.reliable.bySeq[p.seq] = len(ms.reliable.pending)
@@ -96,6 +101,11 @@ func (ms *messages) transmit(p *reliableSend) {
 	msg := ms.out.newStream(ms.table.addr(p.ref), protocol.User)
 	msg.Seq, msg.Target, *protocol.TargetEpoch(msg), msg.Payload = p.seq, p.name, p.epoch, p.payload
 	short := ms.out.freeBytes(msg) >= 0
+	if *protocol.Stamp(msg) = p.stamp; short && ms.out.freeBytes(msg) < 0 { // the longest payloads leave no space
+		if short = p.tries == 0; short {
+			*protocol.Stamp(msg), p.stamp = 0, 0
+		}
+	}
 	if inPacket && short {
 		ms.out.avoidStream()
 	}
@@ -194,7 +204,7 @@ func (ms *messages) reschedule(p *reliableSend) {
 // node has no space for it, there is no receipt, and the sender tries again.
 func (ms *messages) acknowledge(from Path, msg *wire.Message, sender wire.Ref) bool {
 	ms.makeReliable()
-	id := receivedID{ms.table.name(sender), msg.Sender.Epoch, msg.Seq}
+	id := receivedID{ms.table.name(sender), cmp.Or(uint64(*protocol.Stamp(msg)), msg.Sender.Epoch), msg.Seq}
 	_, again := ms.reliable.seen[id]
 	if !again {
 		if ms.cfg.Busy != nil && ms.cfg.Busy(msg.Sender.Name) {

@@ -32,7 +32,7 @@ func (b *bench) reply(seq, cursor uint32, claims ...wire.Update) {
 // ended returns the events that end a join.
 func (b *bench) ended() (events []core.Event) {
 	for _, e := range b.events {
-		if e.Kind == core.Synced || e.Kind == core.Unanswered {
+		if e.Kind == core.Synced || e.Kind == core.Unanswered || e.Kind == core.Looped {
 			events = append(events, e)
 		}
 	}
@@ -239,12 +239,12 @@ func TestJoinOfOneselfOrARival(t *testing.T) {
 			b := newBench(t, func(c *core.Config) { c.Streams = streams })
 			id := b.m.Join(b.now, addr("seed"))
 			b.collect()
-			kind := protocol.SyncReply
+			kind, end := protocol.SyncReply, core.Unanswered
 			if what == "ourselves" {
-				kind = protocol.Sync
+				kind, end = protocol.Sync, core.Looped
 			}
 			b.receiveFrom(core.Path{Addr: addr("seed"), Stream: streams}, "", wire.Message{Kind: kind, Seq: id, Sender: sender})
-			if e := b.ended(); len(e) != 1 || e[0].Kind != core.Unanswered || e[0].Seq != id {
+			if e := b.ended(); len(e) != 1 || e[0].Kind != end || e[0].Seq != id {
 				t.Errorf("streams %v, %s: %+v", streams, what, e)
 			}
 			if what == "rival" && !slices.ContainsFunc(b.events, func(e core.Event) bool { return e.Kind == core.Conflicted }) {

@@ -195,7 +195,7 @@ func (w *walk) start(x *walker) {
 	x.up, x.leaving, x.left, x.joins = true, false, false, make(map[uint32]time.Duration)
 	w.logf("%s starts", x.name)
 	x.m = core.New(core.Config{
-		Params: core.LAN(), Name: x.name, Addr: addr(x.name), Epoch: uint64(w.now), Seed: w.rng.Uint64(),
+		Params: core.LAN(), Name: x.name, Addr: addr(x.name), Epoch: uint64(w.now), Seed: w.rng.Uint64(), Rollbacks: true,
 		Selector: new(selector.RoundRobin), Disseminator: new(disseminator.Piggyback),
 		MessageSize: w.codec.Size, UpdateSize: w.codec.UpdateSize,
 		PacketBytes: budget, Streams: w.streams, MaxMembers: 16,
@@ -319,7 +319,7 @@ func (w *walk) collect(x *walker, ticked bool) {
 		switch e.Kind {
 		case core.Changed:
 			w.logf("%s: %s is %v and was %v", x.name, e.After.Name, e.After.State, e.Before.State)
-		case core.Synced, core.Unanswered, core.Refused:
+		case core.Synced, core.Unanswered, core.Refused, core.Looped:
 			delete(x.joins, e.Seq)
 		case core.Departed:
 			if x.left {

@@ -55,6 +55,14 @@ func (d *Directory) LivesAt(addr string) bool {
 	return false
 }
 
+// Dismissed reports whether a member is listed as left because it was dismissed.
+func (d *Directory) Dismissed(name string) bool {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	e, ok := d.members[name]
+	return ok && e.reason == protocol.Dismissed
+}
+
 // LookUp is Member for the user's program.
 func (d *Directory) LookUp(name string) (wire.Member, bool) {
 	d.mu.Lock()

@@ -4,9 +4,8 @@ import (
 	"context"
 	"time"
 
-	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/address"
 	"github.com/swim-go/swim/internal/netaddr"
-	"github.com/swim-go/swim/internal/node/support"
 )
 
 // SetAdvertise replaces the address that this node announces.
@@ -20,6 +19,7 @@ func (n *Node) SetAdvertise(advertise string) error {
 	}
 	return n.input(context.Background(), func(now time.Duration) {
 		n.follows = advertise == ""
+		n.machine.SetOtherAddrs(now, nil)
 		n.machine.SetAddr(now, addr)
 	})
 }
@@ -55,6 +55,9 @@ const maxUnpinged = 2500 * time.Millisecond
 func (n *Node) followAt() time.Duration {
 	f := &n.follower
 	at := max(f.pinged+n.unpinged(), f.next)
+	if n.check.unreached && n.follows {
+		at = f.next
+	}
 	if f.local {
 		at = min(at, f.next+localInterval)
 	}
@@ -72,16 +75,22 @@ func (n *Node) follow(now time.Duration) {
 		return
 	}
 	n.follower.looks = true
-	n.RunOnce(n.findAddress, nil)
+	check := n.check
+	n.RunOnce(func() { n.findAddress(check) }, nil)
 }
 
-// findAddress announces the address of the transport if it has changed.
-func (n *Node) findAddress() {
-	addr := ""
+// findAddress announces the address of the transport if it has changed. While
+// the announced one is unreached, it gives the Machine the others to try.
+func (n *Node) findAddress(check addressCheck) {
+	var addr string
+	var others []string
 	defer func() { // also if the Transport ends this goroutine
 		_ = n.input(n.Context, func(now time.Duration) {
 			before := n.follower.last
-			n.follower.looks = false
+			if n.follower.looks = false; n.follows && check.unreached {
+				n.machine.SetOtherAddrs(now, others)
+				n.flush(nil)
+			}
 			if addr == "" || addr == before {
 				return
 			}
@@ -92,56 +101,11 @@ func (n *Node) findAddress() {
 			}
 		})
 	}()
-	addr = n.layers.Transport.Addr()
-}
-
-// addressCheck is the check whether other members reach this node at the address
-// that it announces. The lock guards it.
-type addressCheck struct {
-	ended     chan struct{} // closed at its end; nil if none is pending
-	unreached bool          // the result of the last one
-}
-
-// checkAddress starts a check through the node at an address, unless this node
-// is known to be reached.
-func (n *Node) checkAddress(through string) {
-	_ = n.input(n.Context, func(now time.Duration) {
-		if n.machine.CheckAddress(now, through) && n.check.ended == nil {
-			n.check.ended = make(chan struct{})
-		}
-	})
-}
-
-// awaitCheck waits for the end of a pending check. It takes less than eight probe
-// timeouts.
-func (n *Node) awaitCheck(ctx context.Context) {
-	var ended chan struct{}
-	if n.do(ctx, func(time.Duration) { ended = n.check.ended }) != nil || ended == nil {
-		return
-	}
-	select {
-	case <-ended:
-	case <-ctx.Done():
-	case <-n.Closing:
-	}
-}
-
-// addressChecked reports the result of a check to the user, if it is news or Join
-// waits for it.
-func (n *Node) addressChecked(e *core.Event) {
-	before, waits := n.check.unreached, n.check.ended != nil
-	if waits {
-		close(n.check.ended)
-		n.check.ended = nil
-	}
-	n.check.unreached = n.machine.Unreached()
-	addr := n.machine.Local().Addr
-	switch {
-	case n.check.unreached && (!before || waits):
-		n.Log.Warn("announced address not reached by another member",
-			"announced", addr, "seen", support.Printable(e.Text), "by", e.By,
-			"remedy", "set Config.Advertise to an address at which the hosts of all members reach this one")
-	case before && !n.check.unreached:
-		n.Log.Info("announced address reached again", "announced", addr)
+	switch addr = n.layers.Transport.Addr(); {
+	case !check.unreached:
+	case n.clock.host != nil:
+		others = n.clock.host.Addrs()
+	case !n.layers.OverMemory:
+		others = address.Others(addr, check.seen)
 	}
 }

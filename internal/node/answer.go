@@ -18,6 +18,8 @@ type answer struct {
 	err  error
 	// problem is that of the waiter.
 	problem error
+	// stranger reports that the responder to a knock has a cluster without this node.
+	stranger bool
 }
 
 // waiter is a caller that waits for an answer, until its context ends.

@@ -2,6 +2,7 @@ package node
 
 import (
 	"context"
+	"errors"
 	"time"
 
 	"github.com/swim-go/swim/internal/core"
@@ -43,7 +44,7 @@ func (i Inspector) Check(ctx context.Context, addr string) Occupant {
 		go func() {
 			var o Occupant
 			if try == 0 || support.Sleep(seek.KnockInterval/2, ctx.Done()) {
-				o = occupant(i.node.nameAt(ctx, addr, 0))
+				o = occupant(i.node.askName(ctx, addr, 0))
 			}
 			results <- o
 		}()
@@ -56,10 +57,13 @@ func (i Inspector) Check(ctx context.Context, addr string) Occupant {
 	return Occupant{}
 }
 
-func occupant(name string, err error) Occupant {
+func occupant(a answer) Occupant {
+	err := a.err
 	switch {
 	case err == nil:
-		return Occupant{Name: name}
+		return Occupant{Name: a.by}
+	case errors.Is(err, cause.ErrSelf):
+		return Occupant{Reason: cause.OtherProcess}
 	case cause.PortClosed(err):
 		return Occupant{Closed: true}
 	}

@@ -37,7 +37,7 @@ func (i Inspector) CheckStream(ctx context.Context, name, addr string) StreamRes
 	_, _ = rand.Read(padding) // it never fails; zeros could be compressed
 	var accepted atomic.Bool
 	results := make(chan error, checkTries)
-	begin := func(time.Duration) { // in the loop; see nameAt
+	begin := func(time.Duration) { // in the loop; see askName
 		ping := i.node.paths.NewPing(name, protocol.FirstSizedSeq)
 		ping.Payload = padding
 		i.node.RunOnce(func() {

@@ -87,6 +87,8 @@ func (n portHandler) Unanswered(request *wire.Message) error {
 		return cause.ErrWatch
 	case request.Kind == protocol.UserState && n.cfg.Machine.MaxStateBytes == 0:
 		return cause.ErrStateless
+	case request.Kind == protocol.UserState && len(request.Payload) > n.cfg.Machine.MaxStateBytes:
+		return cause.ErrStateSize
 	}
 	return nil
 }

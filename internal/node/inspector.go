@@ -6,6 +6,7 @@ import (
 
 	"github.com/swim-go/swim/internal/directory"
 	"github.com/swim-go/swim/internal/guest"
+	"github.com/swim-go/swim/internal/node/delivery"
 	"github.com/swim-go/swim/internal/node/snapshot"
 )
 
@@ -70,6 +71,24 @@ func (i Inspector) Snapshot(ctx context.Context, test bool) snapshot.State {
 		return snapshot.State{}
 	}
 	return i.node.snapshot.Check(ctx, test)
+}
+
+// OversizedState returns the size of the state of the StateDelegate and its limit,
+// if the state exceeds that. It asks the StateDelegate if it did at the last
+// exchange or test is set, unless ctx ends.
+func (i Inspector) OversizedState(ctx context.Context, test bool) (bytes, limit int) {
+	s := i.node.states
+	if s.maxBytes > 0 && (test || s.oversize.Load() > 0) {
+		_ = s.delivery.CallState(ctx, func(d *delivery.Callbacks) { _ = s.checkSize(d.LocalState(false)) })
+	}
+	return int(s.oversize.Load()), s.maxBytes
+}
+
+// AddressProblem returns what is wrong with the address that this node announces, as
+// a sentence without its subject, or "".
+func (i Inspector) AddressProblem() (problem string) {
+	i.node.look(func() { problem = i.node.addressProblem() })
+	return problem
 }
 
 // RefusalGap returns the longest time between two rejected packets of a source.

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"strings"
 	"time"
 
 	"github.com/swim-go/swim/internal/core"
@@ -79,6 +78,10 @@ func (n *Node) publish(e *core.Event, in *port.Inbound) {
 		if n.search != nil {
 			n.search.noteLost(e)
 		}
+		if e.Kind == core.Changed {
+			n.states.noteChange(&e.Before, &e.After)
+			n.noteSharedAddress(&e.After, in)
+		}
 		if !e.Private {
 			n.broadcasts.MemberChanged(n.now(), &e.Before, &e.After)
 			if n.watches.enabled {
@@ -88,6 +91,10 @@ func (n *Node) publish(e *core.Event, in *port.Inbound) {
 				}
 			}
 		}
+	case core.LocalChanged:
+		if e.Before.Epoch != e.After.Epoch && n.layers.RenewSeal != nil {
+			n.layers.RenewSeal()
+		}
 	case core.Synced:
 		n.joined(e)
 	case core.Unanswered:
@@ -96,6 +103,8 @@ func (n *Node) publish(e *core.Event, in *port.Inbound) {
 			err = cause.ErrNamesake
 		}
 		n.waiters.answer(e.Seq, answer{err: err})
+	case core.Looped:
+		n.waiters.answer(e.Seq, answer{err: cause.ErrSelf})
 	case core.Refused:
 		n.rejected(e)
 	case core.Departed:
@@ -104,7 +113,7 @@ func (n *Node) publish(e *core.Event, in *port.Inbound) {
 		n.waiters.answer(e.Seq, answer{by: e.By, took: e.Took})
 	case core.Knocked:
 		if n.waiters[e.Seq].knocked != nil { // any node can cause it, so it ends no other request
-			n.waiters.answer(e.Seq, answer{by: strings.Clone(in.Msg.Sender.Name)})
+			n.waiters.answer(e.Seq, knocked(&in.Msg))
 		}
 	case core.NotTaken:
 		n.waiters.answer(e.Seq, answer{err: fmt.Errorf("%w: %q", cause.ErrNoDelegate, e.By)})
@@ -129,7 +138,7 @@ func (n *Node) logEvent(e *core.Event) {
 	switch e.Kind {
 	case core.Isolated:
 		n.Log.Warn("isolated: no packets from other members", "members", e.Count,
-			"remedy", "none of them answers; check the network in both directions")
+			"remedy", n.addressRemedy("none of them answers; check the network in both directions"))
 	case core.Reconnected:
 		n.Log.Info("reconnected: packets from other members arrive again")
 	case core.DeclaredFailed:
@@ -142,12 +151,20 @@ func (n *Node) logEvent(e *core.Event) {
 		}
 	case core.PacketsBlocked:
 		n.Log.Warn("no packets arrive, but members respond over streams",
-			"remedy", "let firewalls pass UDP as well as TCP to the port of each node")
+			"remedy", n.addressRemedy("let firewalls pass UDP as well as TCP to the port of each node"))
 	case core.StreamsBlocked:
 		if n.MayWarn() {
 			n.Log.Warn("a member responds to packets, but not over streams", "member", e.After.Name, "addr", e.After.Addr,
 				"remedy", "let firewalls pass TCP as well as UDP to the port of each node")
 		}
+	case core.RolledBack:
+		if n.MayWarn() {
+			n.Log.Warn("a member has seen a later state of this process: continuing as if restarted", "member", e.By,
+				"remedy", "none if its machine was rolled back to a snapshot; otherwise look for a copy of that machine")
+		}
+	case core.Moved:
+		n.Log.Warn("announcing another address of this host, since the first one is not reached", "addr", e.Text, "by", e.By,
+			"remedy", "none, or set Config.Advertise to choose one")
 	case core.Dismissed:
 		n.logDismissal(e)
 	case core.Barred:

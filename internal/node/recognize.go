@@ -3,12 +3,14 @@ package node
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/swim-go/swim/internal/core"
 	"github.com/swim-go/swim/internal/node/cause"
 	"github.com/swim-go/swim/internal/node/seek"
+	"github.com/swim-go/swim/internal/node/snapshot"
 	"github.com/swim-go/swim/internal/node/support"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/wire"
@@ -20,7 +22,7 @@ import (
 
 // Recognize returns nil if a member of the snapshot runs at a remembered address.
 // Any of them will do: the pods of a cluster may restart with each other's
-// addresses.
+// addresses. One that has left may have taken its name to another cluster.
 func (n seeking) Recognize(ctx context.Context, addr, member string, dialTime time.Duration) error {
 	if member == "" {
 		return nil
@@ -29,16 +31,27 @@ func (n seeking) Recognize(ctx context.Context, addr, member string, dialTime ti
 		_, err := n.port.Ask(ctx, dialTime, addr, &wire.Message{Kind: protocol.Ping, Sender: n.directory.Sender(), Target: member})
 		return err
 	}
-	name, err := n.nameAt(ctx, addr, dialTime)
-	if err == nil && name != member && !n.snapshot.Has(name) {
-		return fmt.Errorf("%w: %q instead of %q; add it to the seeds if it is of this cluster", cause.ErrReused, name, member)
+	a := n.askName(ctx, addr, dialTime)
+	if a.err == nil && !slices.ContainsFunc(n.snapshot.Members(), func(m snapshot.Member) bool { return m.Name == a.by && !(m.Left && a.stranger) }) {
+		return fmt.Errorf("%w, %q; add it to the seeds if it is of this one", cause.ErrReused, a.by)
 	}
-	return err
+	return a.err
 }
 
-// nameAt returns the name of the node at an address. As a join does, it tries
+// isStranger implements core.Config.Stranger.
+func (n *Node) isStranger(name string) bool {
+	_, listed := n.machine.Peer(name)
+	return !listed && !n.snapshot.Has(name) && (n.machine.Len() > 1 || len(n.snapshot.Members()) > 0)
+}
+
+// knocked returns the answer in the response to a knock.
+func knocked(response *wire.Message) answer {
+	return answer{by: strings.Clone(response.Sender.Name), stranger: *protocol.Verdict(response) == protocol.Stranger}
+}
+
+// askName asks for the name of the node at an address. As a join does, it tries
 // packets if a stream brings no response.
-func (n *Node) nameAt(ctx context.Context, addr string, dialTime time.Duration) (string, error) {
+func (n *Node) askName(ctx context.Context, addr string, dialTime time.Duration) answer {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	answers, streaming, problem := make(chan answer, seek.Knocks+1), n.layers.Streams != nil, cause.ErrUnanswered
@@ -50,35 +63,35 @@ func (n *Node) nameAt(ctx context.Context, addr string, dialTime time.Duration) 
 		request := &wire.Message{Kind: protocol.Compare, Sender: n.directory.Sender(), Payload: core.KnockDigests}
 		response, err := n.port.Ask(ctx, dialTime, addr, request)
 		if a.err = err; err == nil {
-			a.by = strings.Clone(response.Sender.Name)
+			a = knocked(response)
 		}
 	}
 	if streaming {
 		// The loop starts it: the caller may be no goroutine of the node, and
 		// must not add one while Close waits for the last.
 		if err := n.do(ctx, func(time.Duration) { n.RunOnce(ask, nil) }); err != nil {
-			return "", err
+			return answer{err: err}
 		}
 	}
 	for round := 0; round <= seek.Knocks || streaming; round++ {
 		if round < seek.Knocks && (round > 0 || !streaming) {
 			if err := n.knock(ctx, addr, func(a answer) { answers <- a }); err != nil {
-				return "", err
+				return answer{err: err}
 			}
 		}
 		timer.Reset(max(seek.KnockInterval, n.cfg.Machine.ProbeTimeout))
 		select {
 		case a := <-answers:
 			if a.err == nil || !cause.IsBlocked(a.err) || dialTime > 0 || cause.Mismatch(a.err) != "" {
-				return a.by, a.err
+				return a
 			}
 			streaming, problem = false, a.err
 		case <-timer.C:
 		case <-ctx.Done():
-			return "", ctx.Err()
+			return answer{err: ctx.Err()}
 		}
 	}
-	return "", problem
+	return answer{err: problem}
 }
 
 // knock asks whether a node runs at addr. The answer has its name.

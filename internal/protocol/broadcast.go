@@ -23,6 +23,10 @@ import (
 //     If Origin is not live, Key is the number of milliseconds since its last
 //     broadcast, in decimal.
 
+// QuestionChannel is the channel of package query. A question expires within
+// seconds, so a member that misses one has no data to rebuild.
+const QuestionChannel = "swim/query"
+
 // IsVoid reports whether b only shows that nothing is missing at its Seq.
 func IsVoid(b *wire.Broadcast) bool { return b.Channel == "" && b.Size == 0 && len(b.Payload) == 0 }
 

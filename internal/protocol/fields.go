@@ -24,6 +24,9 @@ const (
 	// WholeList, as [Verdict], says that so many rows are missing that the whole
 	// lists should be exchanged.
 	WholeList = 1
+	// Stranger, as the [Verdict] on a Compare without rows, says that the receiver
+	// has a cluster in which it does not know the sender.
+	Stranger = 2
 	// Responding, as [FetchStage], says that this Fetch is the response to
 	// another one, and needs none itself.
 	Responding = 1
@@ -65,6 +68,18 @@ func FetchStage(m *wire.Message) *uint32 { return &m.Cursor }
 // Mark returns the digest of the broadcasts that the sender of a [Ping] or an
 // [Ack] has; see package broadcast.
 func Mark(m *wire.Message) *uint64 { return &m.Digest }
+
+// LatestSeq returns the number of the latest request that the sender of an [Ack], a
+// [SyncReply] or a [Receipt] has had from the receiver, if that is later than the
+// one it responds to, and otherwise 0. It lies above the [Mark].
+func LatestSeq(m *wire.Message) uint32 { return uint32(m.Digest >> 32) }
+
+// SetLatestSeq sets that number.
+func SetLatestSeq(m *wire.Message, seq uint32) { m.Digest = uint64(seq)<<32 | m.Digest&(1<<32-1) }
+
+// Stamp returns a number that tells a [User] message from another one with its Seq,
+// or 0.
+func Stamp(m *wire.Message) *uint32 { return &m.Cursor }
 
 // StateStage returns 0 for a periodic exchange by [UserState], and otherwise
 // [Joining].

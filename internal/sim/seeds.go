@@ -26,7 +26,7 @@ func Seek(s *Sim, seeds ...string) *Seekers {
 	k := &Seekers{s: s, seeds: seeds, seeking: make(map[*Node]*seeker)}
 	onEvent := s.OnEvent
 	s.OnEvent = func(n *Node, e *core.Event) {
-		if e.Kind == core.Synced || e.Kind == core.Unanswered || e.Kind == core.Refused {
+		if e.Kind == core.Synced || e.Kind == core.Unanswered || e.Kind == core.Refused || e.Kind == core.Looped {
 			if x := k.seeking[n]; x != nil {
 				x.answered(e.Seq, e.Kind == core.Synced)
 			}

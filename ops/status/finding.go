@@ -25,7 +25,7 @@ type Finding struct {
 // rules are the checks of a report, the worst problem first. A rule that
 // explains something sets it aside, so that no later one reports it again.
 var rules = []func(*examination){
-	findConflicts, findAlone, findLockedOut, findIsolated, findSplit, findDeclined, findRemoved, findOutage, findFailed,
+	findConflicts, findSharedAddresses, findAlone, findLockedOut, findIsolated, findSplit, findDeclined, findRemoved, findOutage, findFailed,
 	findNarrowConnections, findSilent, findSuspects,
 	findBlockedPackets, findBadHosts, findBadLinks, findBlockedStreams, findNarrow, findForeign, findOversized,
 	findOwn, findKeys, findClocks, findDelayed, findStalled, findFull, findSettings, findVersions, findMute,
@@ -41,7 +41,11 @@ func diagnose(r *Report) []Finding {
 	e.links = slices.DeleteFunc(e.links, func(l badLink) bool {
 		return e.stopped(l.a) || e.stopped(l.b)
 	})
-	for _, rule := range rules {
+	apply := rules
+	if r.badAddress != "" { // no answer reaches this node, so it cannot judge the others
+		apply = []func(*examination){findConflicts, findBadAddress, findOwn}
+	}
+	for _, rule := range apply {
 		rule(e)
 	}
 	slices.SortStableFunc(e.found, func(a, b Finding) int { return trueFirst(!a.Note, !b.Note) })

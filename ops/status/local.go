@@ -54,7 +54,7 @@ func (s *Status) recentFacts(ctx context.Context) localFacts {
 	return facts
 }
 
-// checkLocal checks the name, the snapshot and the seeds of this node. With
+// checkLocal checks the name, the snapshot, the seeds and the state of this node. With
 // thorough, it also tests those without a known fault.
 func (s *Status) checkLocal(ctx context.Context, thorough bool) (facts localFacts) {
 	wait := checkTime
@@ -64,7 +64,7 @@ func (s *Status) checkLocal(ctx context.Context, thorough bool) (facts localFact
 	ctx, cancel := context.WithTimeout(ctx, wait)
 	defer cancel()
 	n, name := node.Of(s.node), s.node.Local().Name
-	var snapshot, seeds, quiet []Finding
+	var snapshot, seeds, state, quiet []Finding
 	var checks sync.WaitGroup
 	checks.Go(func() { snapshot = snapshotFindings(name, n.Snapshot(ctx, thorough)) })
 	checks.Go(func() {
@@ -75,12 +75,20 @@ func (s *Status) checkLocal(ctx context.Context, thorough bool) (facts localFact
 			}}
 		}
 	})
+	checks.Go(func() {
+		if bytes, limit := n.OversizedState(ctx, thorough); bytes > 0 {
+			state = []Finding{{
+				Kind: "STATE", Text: fmt.Sprintf("the state of %s has %d bytes and is not sent, so no new node gets ready; Limits.PayloadBytes is %d", name, bytes, limit),
+				Next: "make the state of the StateDelegate smaller, or increase Limits.PayloadBytes on all members",
+			}}
+		}
+	})
 	checks.Go(func() { quiet = s.checkQuiet(ctx, thorough) })
 	if s.guest == nil {
 		facts.namesake = n.Namesake(ctx)
 	}
 	checks.Wait()
-	facts.findings = slices.Concat(snapshot, seeds, quiet)
+	facts.findings = slices.Concat(snapshot, seeds, state, quiet)
 	for i := range facts.findings {
 		facts.findings[i].Members = []string{name}
 	}

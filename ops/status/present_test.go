@@ -156,6 +156,16 @@ var stories = []story{
 		time.AfterFunc(5*time.Second, s.drop(func(from, to string, _ int) bool { return from == addrOf("b") && to == addrOf("x") }))
 		return stopped(namedB, "b")(s)
 	}},
+	{
+		name: "address", fault: restarted("b", func(c *setup) { c.Advertise = "172.18.0.3:7946" }, nil),
+		want: map[string]string{"b": "ADDRESS b announces 172.18.0.3:7946, where…10.0.0.2:7946…-advertise"},
+	},
+	{name: "shared address", want: map[string]string{"a": "ADDRESS b and c announce the same address, 172.18.0.3:7946…-advertise"}, fault: func(s *site) func() {
+		bridge := func(c *setup) { c.Advertise = "172.18.0.3:7946" }
+		s.start("b", bridge)
+		s.start("c", bridge)
+		return func() { s.start("b", nil); s.start("c", nil) }
+	}},
 	{name: "link", want: map[string]string{"a": "LINK b and c"}, fault: func(s *site) func() {
 		s.network.Partition([]string{addrOf("b")}, []string{addrOf("c")})
 		return s.network.Heal

@@ -61,6 +61,8 @@ type Report struct {
 	gaveUp     bool      // that is long ago, and By needs no other member
 	unready    error     // the result of Ready
 
+	badAddress string // see node.Inspector.AddressProblem
+
 	expired bool // a node has rejected the certificate of By as expired
 
 	ports     map[string]portState // of the members with a problem
@@ -128,6 +130,7 @@ func (s *Status) ask(ctx context.Context, request viewRequest, wait time.Duratio
 	if r.Members = s.members(); len(r.Members) == 1 {
 		s.noteAlone(ctx, r)
 	}
+	r.badAddress = node.Of(s.node).AddressProblem()
 	s.verify(ctx, r)
 	if s.guest != nil {
 		s.completeGuest(ctx, r)

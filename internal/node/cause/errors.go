@@ -42,7 +42,8 @@ var (
 // The errors of a join that a node has answered.
 var (
 	ErrNotMerged = errors.New("the states of the StateDelegates were not exchanged")
-	ErrReused    = errors.New("the address is from the snapshot, and has another member now")
+	ErrReused    = errors.New("the address is from the snapshot, and has a node of another cluster now")
+	ErrSelf      = errors.New("the address leads to this node itself")
 )
 
 // Refusal marks the refusal of a node by Config.Admit or Config.Merge. Err has

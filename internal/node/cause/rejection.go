@@ -38,6 +38,7 @@ var (
 	ErrStateCallback = fmt.Errorf("swim: a callback of the StateDelegate has not returned: %w", support.ErrNotReturned)
 	ErrWatch         = errors.New("swim: watch by an unknown member") // or meant for another node
 	ErrStateless     = errors.New("swim: this node has no StateDelegate")
+	ErrStateSize     = errors.New("swim: a state exceeds Limits.PayloadBytes")
 )
 
 // causes are in the order in which they are checked. Their order is part of the
@@ -62,6 +63,7 @@ var causes = []known{
 	{ErrStateCallback, "a callback of its StateDelegate has panicked or ended its goroutine", "look at the log there"},
 	{ErrWatch, "it does not know this node", "join it"},
 	{ErrStateless, "it has no StateDelegate", "set one on all nodes"},
+	{ErrStateSize, "the state of a StateDelegate exceeds Limits.PayloadBytes", "make it smaller, or increase that limit on all nodes"},
 }
 
 // peerRejection is the error of a request that the peer has rejected.

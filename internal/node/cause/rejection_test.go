@@ -22,6 +22,7 @@ func TestRejectionNumbersAreDocumented(t *testing.T) {
 		ErrCodec: "codec", ErrRate: "rate", ErrNamesake: "same name", ErrCrowded: "busy",
 		ErrSlowDelegate: "queue full", ErrDelegateLate: "delegate late", ErrDelegateBusy: "delegate busy",
 		ErrStateCallback: "state callback failed", ErrWatch: "unknown watcher", ErrStateless: "no state delegate",
+		ErrStateSize: "state too large",
 	}
 	for number, c := range causes {
 		name, ok := names[c.err]

@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/wire"
 )
 
@@ -61,7 +62,9 @@ func (q *heardQueue) add(h *heard) bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	if !q.count.fits(h.from.Name, 1) || !q.bytes.fits(h.from.Name, len(h.payload)) {
-		q.miss(&heard{from: h.from, missed: 1, came: h.came})
+		if h.channel != protocol.QuestionChannel {
+			q.miss(&heard{from: h.from, missed: 1, came: h.came})
+		}
 		return false
 	}
 	delete(q.gaps, h.origin())

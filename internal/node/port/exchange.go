@@ -213,6 +213,8 @@ func (p *Port) Ask(ctx context.Context, dialTime time.Duration, to string, reque
 			return err
 		case response.Seq != request.Seq:
 			return cause.ErrUnanswered
+		case response.Sender.Name == request.Sender.Name && response.Sender.Epoch == request.Sender.Epoch:
+			return cause.ErrSelf
 		}
 		return nil
 	})

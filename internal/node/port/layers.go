@@ -28,6 +28,8 @@ type Layers struct {
 	// Connecting reports whether packets to an address wait for a connection.
 	// It may be nil.
 	Connecting func(to string) bool
+	// RenewSeal gives the Sealer a new state. It may be nil.
+	RenewSeal func()
 	// onRejection registers a function for rejected credentials. It may be nil.
 	onRejection func(func(peer string, err error))
 
@@ -55,6 +57,7 @@ type (
 	}
 	connector interface{ Connecting(to string) bool }
 	anyPorter interface{ FromAnyPort() bool }
+	renewer   interface{ Renew() }
 	prompter  interface{ Prompt() bool }
 )
 
@@ -77,6 +80,9 @@ func ReadLayers(t Transport, sealer envelope.Sealer, cluster string) *Layers {
 	l.findNames(t)
 	if t, ok := unwrap.Find[rejecter](t); ok {
 		l.onRejection = t.OnRejection
+	}
+	if s, ok := unwrap.Find[renewer](sealer); ok {
+		l.RenewSeal = s.Renew
 	}
 	if t, ok := unwrap.Find[connector](t); ok {
 		l.Connecting = t.Connecting

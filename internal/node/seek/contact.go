@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/envelope"
 	"github.com/swim-go/swim/internal/node/cause"
 	"github.com/swim-go/swim/internal/node/support"
 )
@@ -37,6 +38,9 @@ const (
 	// seed that is too busy is contacted again. They double in between.
 	minBusyPause = 100 * time.Millisecond
 	maxBusyPause = time.Second
+	// skewPause is the time after which a seed with another time is contacted once
+	// more. If its clock was corrected, its Sealer believes that the second time.
+	skewPause = 1100 * time.Millisecond
 )
 
 var (
@@ -56,15 +60,16 @@ type contacted struct {
 // contact is the attempt to join one of several seeds.
 type contact struct {
 	*Joiner
-	enough   int // the number of seeds that have to accept this node
-	added    int // the number of seeds so far; only add uses it
+	enough   int  // the number of seeds that have to accept this node
+	first    bool // a caller waits for the result, so a later attempt comes too late
+	added    int  // the number of seeds so far; only add uses it
 	accepted atomic.Int64
 
 	silent, responsive chan struct{} // one slot for each seed that is contacted
 }
 
-func (j *Joiner) newContact(enough int) *contact {
-	return &contact{Joiner: j, enough: enough, silent: make(chan struct{}, crowd), responsive: make(chan struct{}, maxResponsive)}
+func (j *Joiner) newContact(enough int, first bool) *contact {
+	return &contact{Joiner: j, enough: enough, first: first, silent: make(chan struct{}, crowd), responsive: make(chan struct{}, maxResponsive)}
 }
 
 // add exchanges member lists with seeds until enough seeds have accepted this
@@ -78,7 +83,7 @@ func (c *contact) add(ctx context.Context, seeds []seed) <-chan contacted {
 			err := c.joinSeed(ctx, s, core.SeedDelay(i), crowded)
 			if err == nil {
 				c.accepted.Add(1)
-			} else if !errors.Is(err, errSkipped) && !errors.Is(err, errLate) {
+			} else if !errors.Is(err, errSkipped) && !errors.Is(err, errLate) && !errors.Is(err, cause.ErrSelf) {
 				err = c.explainSeed(s, err)
 			}
 			results <- contacted{s, err}
@@ -134,10 +139,10 @@ func (c *contact) joinSeed(ctx context.Context, s seed, delay time.Duration, cro
 // answer at once.
 func (c *contact) insist(ctx context.Context, s seed, dialTime time.Duration) error {
 	var busy error
-	for pause := minBusyPause; !c.done(s.addr); pause = min(2*pause, maxBusyPause) {
-		err := c.Node.Recognize(ctx, s.addr, s.member, dialTime)
-		if err == nil {
-			err = c.Node.Join(ctx, s.addr, dialTime)
+	for pause := minBusyPause; !c.done(s, dialTime > 0); pause = min(2*pause, maxBusyPause) {
+		err := c.joinOther(ctx, s, dialTime)
+		if cause.Of(err) == envelope.ErrSkew && support.Sleep(skewPause, ctx.Done()) {
+			err = c.joinOther(ctx, s, dialTime)
 		}
 		if busy != nil && err != nil && err == ctx.Err() { // the last response says more
 			return busy
@@ -149,8 +154,9 @@ func (c *contact) insist(ctx context.Context, s seed, dialTime time.Duration) er
 	return errSkipped
 }
 
-// done reports whether the seed at addr need not be contacted any more.
-func (c *contact) done(addr string) bool {
+// done reports whether a seed need not be contacted any more. A few remembered
+// members are all contacted: they may have formed clusters of their own.
+func (c *contact) done(s seed, crowded bool) bool {
 	accepted := int(c.accepted.Load())
-	return accepted >= c.enough || accepted > 0 && c.Directory.LivesAt(addr)
+	return accepted >= c.enough && (s.member == "" || crowded) || accepted > 0 && c.Directory.LivesAt(s.addr)
 }

@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/swim-go/swim/internal/core"
@@ -44,6 +45,8 @@ type Joiner struct {
 	// NeedsStream reports that a join in packets is impossible, as it is with
 	// Config.Merge.
 	NeedsStream bool
+
+	foundSelf atomic.Bool // at another address of this host, which shows the same as BindsAll
 }
 
 // Join contacts the seeds, and returns when one of them has accepted this node.
@@ -66,6 +69,8 @@ func (j *Joiner) Join(ctx context.Context, seeds []string) (accepted bool, err e
 			case !more:
 				cancel()
 				return false, notJoined(problems, ctx.Err())
+			case errors.Is(r.err, cause.ErrSelf):
+				continue
 			case r.err != nil:
 				problems = append(problems, j.joinProblem(r, ctx.Err() != nil))
 				continue
@@ -88,7 +93,7 @@ func (j *Joiner) contactAll(ctx context.Context, texts []string) <-chan contacte
 		defer close(all)
 		var batches sync.WaitGroup
 		defer batches.Wait()
-		c := j.newContact(maxSeedAddrs)
+		c := j.newContact(maxSeedAddrs, true)
 		for found, problems := range j.resolve(ctx, texts) {
 			for _, err := range problems {
 				all <- contacted{err: err}
@@ -135,7 +140,7 @@ func notJoined(problems []error, ended error) error {
 // logFailedSeeds waits for the remaining results and logs all problems.
 func (j *Joiner) logFailedSeeds(results <-chan contacted, problems []error) {
 	for r := range results {
-		if r.err != nil && !errors.Is(r.err, errSkipped) && !errors.Is(r.err, cause.ErrNotMerged) {
+		if r.err != nil && !errors.Is(r.err, errSkipped) && !errors.Is(r.err, cause.ErrSelf) && !errors.Is(r.err, cause.ErrNotMerged) {
 			problems = append(problems, r.err)
 		}
 	}

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"iter"
 	"net"
-	"net/netip"
 	"slices"
 	"time"
 
@@ -109,25 +108,4 @@ func (j *Joiner) lookUpSeed(ctx context.Context, text string, slots chan struct{
 		err = fmt.Errorf("no response from DNS in time: %w", err)
 	}
 	return addrs, err
-}
-
-// isOwn reports whether a packet to addr would come to this node.
-func (j *Joiner) isOwn(addr string) bool {
-	bound := j.Layers.Transport.Addr()
-	if addr == j.Directory.Local().Addr || addr == bound {
-		return true
-	}
-	to, err := netip.ParseAddrPort(addr)
-	own, err2 := netip.ParseAddrPort(bound)
-	if !j.BindsAll || err != nil || err2 != nil || to.Port() != own.Port() {
-		return false
-	}
-	if to.Addr().IsLoopback() {
-		return true
-	}
-	local, err := net.InterfaceAddrs()
-	return err == nil && slices.ContainsFunc(local, func(a net.Addr) bool {
-		p, ok := a.(*net.IPNet)
-		return ok && p.IP.Equal(net.IP(to.Addr().AsSlice()))
-	})
 }

@@ -1,6 +1,7 @@
 package seek
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -81,8 +82,8 @@ func (s *Seeker) Seek(interval time.Duration) {
 // Tried reports whether the seeds were contacted once.
 func (s *Seeker) Tried() bool { return s.tried.Load() }
 
-// OnlySelf reports whether the seeds and the snapshot have no address but this
-// node's own.
+// OnlySelf reports whether there is no seed but this node. The members in the
+// snapshot do not count: they may be gone for good, or wait for this one.
 func (s *Seeker) OnlySelf() bool { return s.only.Load() }
 
 // Problems returns why the configured seeds yield no address, and why none has
@@ -127,12 +128,11 @@ func (s *Seeker) findCluster(quiet bool) bool {
 	ctx, cancel := context.WithTimeout(s.Context, core.SeedTimeout)
 	defer cancel()
 	found, problems := s.lookUp(ctx)
-	remembered := s.remembered(ctx, found)
-	if s.only.Store(len(found)+len(remembered)+len(problems) == 0); s.only.Load() {
-		s.rejected.Store(nil)
-		return true
+	if len(found)+len(problems) == 0 {
+		s.only.Store(true)
 	}
-	accepted, failed := s.contact(ctx, alternate(found, remembered, maxSeedAddrs))
+	accepted, own, failed := s.contact(ctx, alternate(found, s.remembered(ctx, found), maxSeedAddrs))
+	s.only.Store(len(found)+len(problems) == own)
 	var rejected error
 	if accepted == 0 {
 		rejected = summarize(slices.Concat(problems, failed))
@@ -144,45 +144,71 @@ func (s *Seeker) findCluster(quiet bool) bool {
 		if len(problems) > 0 {
 			s.Log.Warn("some seeds cannot be used", "error", summarize(problems))
 		}
-	case !quiet && s.Context.Err() == nil:
+	case rejected != nil && !quiet && s.Context.Err() == nil:
 		s.Log.Warn("no seed accepted this node, retrying", "error", rejected)
 	}
-	return accepted > 0
+	return rejected == nil
 }
 
-// lookAround contacts some of the seeds where no live member is, if this node is
-// among the few that do so in this round.
+// lookAround contacts some of the seeds and remembered members where no live
+// member is, if this node is among the few that do so in this round.
 func (s *Seeker) lookAround() {
-	if len(s.seeds) == 0 && s.discover == nil || !core.LooksAround(s.Directory.Live(), s.Random) {
+	if !core.LooksAround(s.Directory.Live(), s.Random) {
 		return
 	}
 	ctx, cancel := context.WithTimeout(s.Context, core.SeedTimeout)
 	defer cancel()
 	found, problems := s.lookUp(ctx)
-	live := make(map[string]bool)
+	names, addrs := make(map[string]bool), make(map[string]bool)
 	for _, m := range s.Directory.List() {
-		live[m.Addr] = live[m.Addr] || protocol.Live(m.State)
+		if protocol.Live(m.State) {
+			names[m.Name], addrs[m.Addr] = true, true
+		}
 	}
-	if found = slices.DeleteFunc(found, func(f seed) bool { return live[f.addr] }); len(found) > 0 {
-		_, failed := s.contact(ctx, found[:min(len(found), core.EnoughSeeds)])
-		problems = append(problems, failed...)
-	}
-	if len(problems) > 0 && s.Log.Debugs() {
+	present := func(f seed) bool { return addrs[f.addr] || names[f.member] }
+	absent := slices.DeleteFunc(s.remembered(ctx, found), present)
+	found = slices.DeleteFunc(found, present)
+	_, _, failed := s.contact(ctx, append(found[:min(len(found), core.EnoughSeeds)], s.likely(ctx, absent)...))
+	if problems = append(problems, failed...); len(problems) > 0 && s.Log.Debugs() {
 		s.Log.Debug("seeds without a live member", "error", errors.Join(problems...))
 	}
 }
 
+// likely returns the remembered members that are worth a stream: those that respond
+// to a packet, or else one, since packets may be blocked. Most are gone for good.
+func (s *Seeker) likely(ctx context.Context, absent []seed) (likely []seed) {
+	if len(absent) <= 1 {
+		return absent
+	}
+	responded := make(chan seed, crowd)
+	for _, a := range absent[:min(len(absent), crowd)] {
+		_ = s.Node.Knock(ctx, a.addr, func() { responded <- a }) // after an error, it does not respond
+	}
+	support.Sleep(Knocks*KnockInterval, ctx.Done())
+	for len(responded) > 0 {
+		likely = append(likely, <-responded)
+	}
+	if likely == nil {
+		return absent[:1]
+	}
+	return likely
+}
+
 // contact exchanges member lists with the seeds until enough of them have
-// accepted this node, and returns their number. Seeds that it had no time for
-// come first in the next round.
-func (s *Seeker) contact(ctx context.Context, seeds []seed) (accepted int, problems []error) {
+// accepted this node. It returns their number, and that of the user's seeds that
+// are this node. Seeds that it had no time for come first in the next round.
+func (s *Seeker) contact(ctx context.Context, seeds []seed) (accepted, own int, problems []error) {
 	slices.SortStableFunc(seeds, func(a, b seed) int { return s.waited[b.addr] - s.waited[a.addr] })
 	waited := make(map[string]int)
-	results := s.newContact(core.EnoughSeeds).add(ctx, seeds)
+	results := s.newContact(core.EnoughSeeds, !s.Tried()).add(ctx, seeds)
 	for range seeds {
 		switch r := <-results; {
 		case r.err == nil, errors.Is(r.err, cause.ErrNotMerged): // Ready waits for the state
 			accepted++
+		case errors.Is(r.err, cause.ErrSelf):
+			if r.seed.member == "" {
+				own++
+			}
 		case errors.Is(r.err, errLate):
 			waited[r.seed.addr] = s.waited[r.seed.addr] + 1
 		case !errors.Is(r.err, errSkipped):
@@ -193,7 +219,7 @@ func (s *Seeker) contact(ctx context.Context, seeds []seed) (accepted int, probl
 	c := s.Counters
 	c.SeedsAsked.Add(uint64(accepted + len(problems)))
 	c.SeedsSilent.Add(uint64(len(problems)))
-	return accepted, problems
+	return accepted, own, problems
 }
 
 // lookUp returns the addresses of all seeds except our own, in random order. It
@@ -225,10 +251,10 @@ func (s *Seeker) lookUp(ctx context.Context) ([]seed, []error) {
 // remembered returns the addresses in the snapshot that are not among the given
 // seeds, in random order.
 func (s *Seeker) remembered(ctx context.Context, given []seed) []seed {
-	if s.snapshot == nil {
-		return nil
+	names := make(map[string]string)
+	for _, m := range slices.Backward(s.snapshot.Members()) { // live members are first, and win
+		names[m.Addr] = cmp.Or(m.Name, m.Addr)
 	}
-	names := s.snapshot.Members()
 	for _, g := range given {
 		delete(names, g.addr)
 	}

@@ -26,16 +26,18 @@ import (
 // Past is the content of a snapshot: a node's last epoch, and the members that
 // it knew.
 type Past struct {
-	Cluster string       `json:"cluster"`
-	Name    string       `json:"name"`
-	Epoch   uint64       `json:"epoch"`
-	Members []pastMember `json:"members"`
+	Cluster string   `json:"cluster"`
+	Name    string   `json:"name"`
+	Epoch   uint64   `json:"epoch"`
+	Members []Member `json:"members"`
 }
 
-type pastMember struct {
+// Member is a remembered member.
+type Member struct {
 	Name  string `json:"name"`
 	Addr  string `json:"addr"`
 	Epoch uint64 `json:"epoch"`
+	Left  bool   `json:"left,omitempty"`
 }
 
 const (

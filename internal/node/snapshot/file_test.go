@@ -11,14 +11,13 @@ import (
 	"time"
 
 	"github.com/swim-go/swim/internal/test/testenv"
-	"github.com/swim-go/swim/wire"
 )
 
 // testPast has all kinds of content.
 func testPast() Past {
 	return Past{
 		Cluster: "prod", Name: "n \"1\" <&>", Epoch: 1<<64 - 1,
-		Members: []pastMember{
+		Members: []Member{
 			{Name: "ä\u2028", Addr: "[fe80::1%eth0]:7946", Epoch: 1},
 			{Name: "b", Addr: "any\x01notation", Epoch: 1 << 63},
 		},
@@ -120,7 +119,7 @@ func TestLargestSnapshotIsRead(t *testing.T) {
 	// Six bytes for each is the most that JSON takes.
 	p := Past{Cluster: strings.Repeat("\x01", 255), Name: strings.Repeat("<", 255), Epoch: 1<<64 - 1}
 	for range maxMembers {
-		p.Members = append(p.Members, pastMember{strings.Repeat("<", 255), strings.Repeat("\x01", 255), 1<<64 - 1})
+		p.Members = append(p.Members, Member{strings.Repeat("<", 255), strings.Repeat("\x01", 255), 1<<64 - 1, true})
 	}
 	path, data := written(t, p)
 	if got, err := readPast(path); err != nil || !got.equal(&p) {
@@ -130,9 +129,9 @@ func TestLargestSnapshotIsRead(t *testing.T) {
 
 // Members are left out of a large cluster evenly.
 func TestSomeOfManyMembers(t *testing.T) {
-	var members []wire.Member
+	var members []Member
 	for i := range 5000 {
-		members = append(members, wire.Member{Name: fmt.Sprintf("%04d", i)})
+		members = append(members, Member{Name: fmt.Sprintf("%04d", i)})
 	}
 	some := someOf(members, maxMembers)
 	if len(some) != maxMembers || some[0].Name != "0000" || some[maxMembers/2].Name != "2500" {

@@ -3,7 +3,6 @@
 package snapshot
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -54,6 +53,8 @@ type State struct {
 	Path string
 	// Err is why the write has failed, and Taken why it went to another file.
 	Err, Taken error
+
+	members []Member
 }
 
 // Read returns the usable content of the snapshot at path. now is the epoch
@@ -68,7 +69,7 @@ func Read(path, cluster, name string, now uint64) Past {
 // is announced: if the epoch was lost, the next process could use it again.
 func New(e *support.Env, d *directory.Directory, path string, p Past) *Keeper {
 	s := &Keeper{Env: e, path: path, directory: d, retries: make(support.Retries), last: p}
-	s.state.Store(new(State))
+	s.state.Store(&State{members: p.Members})
 	s.save(false)
 	return s
 }
@@ -82,22 +83,17 @@ func (s *Keeper) Check(ctx context.Context, test bool) State {
 	return *s.state.Load()
 }
 
-// Members returns the names of the members by their addresses.
-func (s *Keeper) Members() map[string]string {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	names := make(map[string]string, len(s.last.Members))
-	for _, m := range slices.Backward(s.last.Members) { // live members are first, and win
-		names[m.Addr] = cmp.Or(m.Name, m.Addr)
+// Members returns the remembered members. The caller must not change the slice.
+func (s *Keeper) Members() []Member {
+	if s == nil {
+		return nil
 	}
-	return names
+	return s.state.Load().members
 }
 
 // Has reports whether a member in the snapshot has that name.
 func (s *Keeper) Has(name string) bool {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return slices.ContainsFunc(s.last.Members, func(m pastMember) bool { return m.Name == name })
+	return slices.ContainsFunc(s.Members(), func(m Member) bool { return m.Name == name })
 }
 
 // Keep writes the file when members have changed, until the node closes, and
@@ -143,7 +139,7 @@ func (s *Keeper) save(always bool) {
 	}
 	s.last = p
 	err := s.write()
-	s.state.Store(&State{secret.HidePath(s.path), err, s.taken})
+	s.state.Store(&State{secret.HidePath(s.path), err, s.taken, s.last.Members})
 	switch {
 	case err == nil && s.failing:
 		s.Log.Info("writing the snapshot works again", "path", s.written)
@@ -167,7 +163,7 @@ func (s *Keeper) write() error {
 	if err != nil {
 		return err
 	}
-	if len(s.last.Members) == 0 { // the file may not have been readable at the start
+	if len(s.last.Members) == 0 && s.written == "" { // the file may not have been readable at the start
 		s.last.Members = at.Members
 	}
 	aside := ""
@@ -192,38 +188,40 @@ func (s *Keeper) write() error {
 	return nil
 }
 
-// present returns the content of the next snapshot: the live members, and then
-// the failed members, which the node has to look for if this part of the
-// network was cut off. If no other member is alive, the previous members stay.
+// present returns the content of the next snapshot: the live members, those that
+// have failed or left, and then those that the node has forgotten. These stay
+// until others take their places: however slowly a cluster is shut down, the last
+// node still knows them all.
 func (s *Keeper) present() Past {
 	self := s.directory.Local()
-	p := Past{Cluster: s.last.Cluster, Name: self.Name, Epoch: self.Epoch, Members: s.last.Members}
-	if live := s.others(wire.Alive, wire.Suspect); len(live) > 0 {
-		p.Members = someOf(live, maxMembers)
-		p.Members = append(p.Members, someOf(s.others(wire.Failed), maxMembers-len(p.Members))...)
-	}
-	return p
-}
-
-// others returns the other members in any of the states, unless the file cannot
-// hold their address.
-func (s *Keeper) others(states ...wire.State) (others []wire.Member) {
+	var live, gone []Member
+	listed, most := make(map[string]bool), len(s.last.Members)
 	for _, m := range s.directory.List() {
-		if m.Name != s.directory.Self() && slices.Contains(states, m.State) && utf8.ValidString(m.Addr) {
-			others = append(others, m)
+		listed[m.Name] = true
+		switch kept := (Member{m.Name, m.Addr, m.Epoch, m.State == wire.Left}); {
+		case m.Name == self.Name || !utf8.ValidString(m.Addr): // the file cannot hold it
+		case m.State == wire.Alive || m.State == wire.Suspect:
+			live = append(live, kept)
+		case !s.directory.Dismissed(m.Name):
+			gone = append(gone, kept)
 		}
 	}
-	return others
+	members := someOf(live, maxMembers)
+	members = append(members, someOf(gone, maxMembers-len(members))...)
+	for _, m := range s.last.Members {
+		if !listed[m.Name] && len(members) < most {
+			members = append(members, m)
+		}
+	}
+	return Past{Cluster: s.last.Cluster, Name: self.Name, Epoch: self.Epoch, Members: members}
 }
 
 // someOf returns up to n of the members, from the whole list: members with
 // similar names are often in the same rack, and fail together.
-func someOf(members []wire.Member, n int) []pastMember {
-	n = min(n, len(members))
-	some := make([]pastMember, n)
+func someOf(members []Member, n int) []Member {
+	some := make([]Member, min(n, len(members)))
 	for i := range some {
-		m := &members[i*len(members)/n]
-		some[i] = pastMember{Name: m.Name, Addr: m.Addr, Epoch: m.Epoch}
+		some[i] = members[i*len(members)/len(some)]
 	}
 	return some
 }

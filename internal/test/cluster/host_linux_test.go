@@ -2,6 +2,7 @@ package cluster_test
 
 import (
 	"bytes"
+	"context"
 	"fmt"
 	"os"
 	"os/exec"
@@ -117,6 +118,60 @@ func TestHostAddressChanges(t *testing.T) {
 		before = after
 		for name, port := range ports {
 			awaitAt(t, peers[name], "a", swim.Alive, after+port)
+		}
+	}
+}
+
+// The peers do not reach the address that a node has chosen, and it moves to another
+// one of its host: to that of an interface that comes up later, or to the private
+// address beside a public one.
+func TestNodeMovesOnItsHost(t *testing.T) {
+	if !inNamespace(t) {
+		return
+	}
+	runIP(t, "link set lo up")
+	runIP(t, "link add wire0 type veth peer name wire1")
+	runIP(t, "link set wire1 up")
+	runIP(t, "link set wire0 up")
+	// The table of local addresses comes first unless it is moved.
+	runIP(t, "rule add priority 2 lookup local")
+	runIP(t, "rule del priority 0")
+	runIP(t, "rule add priority 1 to 192.0.2.5 blackhole")
+	runIP(t, "addr add 192.0.2.5/24 dev wire0")
+	runIP(t, "route add default dev wire0")
+	ports := map[string]string{"UDP": ":7946", "TCP": ":7950"}
+	peers := make(map[string]*swim.Node)
+	for name, port := range ports {
+		peers[name] = startReal(t, "peer", "", onReal(t, name, "127.0.0.1:0"))
+		startReal(t, "a", peers[name].Local().Addr, onReal(t, name, port))
+		awaitAt(t, peers[name], "a", swim.Failed, "192.0.2.5"+port)
+	}
+	runIP(t, "addr add 10.0.0.3/24 dev wire0")
+	for name, port := range ports {
+		awaitAt(t, peers[name], "a", swim.Alive, "10.0.0.3"+port)
+	}
+}
+
+// The seeds of the first node are other addresses of its host, as when its name has an
+// A and an AAAA record, or stands for 127.0.1.1.
+func TestOwnAddressesAsSeeds(t *testing.T) {
+	if !inNamespace(t) {
+		return
+	}
+	runIP(t, "link set lo up")
+	runIP(t, "addr add 10.0.0.3/24 dev lo")
+	for _, name := range realTransports {
+		for _, bind := range []string{":7946", "0.0.0.0:7946", "10.0.0.3:7946"} {
+			node := startReal(t, "first", "", func(c *swim.Config) {
+				onReal(t, name, bind)(c)
+				c.Seeds = []string{"10.0.0.3:7946", "127.0.1.1:7946", "[::1]:7946"}
+			})
+			ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+			if err := node.Ready(ctx); err != nil {
+				t.Errorf("%s on %s: %v", name, bind, err)
+			}
+			cancel()
+			_ = node.Close()
 		}
 	}
 }

@@ -233,3 +233,33 @@ func TestReadyInACallback(t *testing.T) {
 		}
 	})
 }
+
+// Ready asks the members for their views, and so takes a few round trips.
+func TestReadyFollowsAgreement(t *testing.T) {
+	for _, size := range []int{1, 3, 16} {
+		bubble(t, func(t *testing.T, n network) {
+			var names []string
+			for i := range size {
+				names = append(names, fmt.Sprint("n", i))
+			}
+			n.cluster(names...)
+			n.pass(time.Minute)
+			late := n.start("late", seeded("n0"))
+			if err := n.ready(late, 300*time.Millisecond); err != nil || len(late.Members()) != size+1 {
+				t.Errorf("joining %d, it lists %d: %v", size, len(late.Members()), err)
+			}
+		})
+	}
+}
+
+// The members agree with a node that has a wrong address, since they respond to
+// the source of its packets.
+func TestNotReadyAtAWrongAddress(t *testing.T) {
+	bubble(t, func(t *testing.T, n network) {
+		n.cluster("a", "b", "c")
+		x := n.start("x", seeded("a"), func(c *swim.Config) { c.Advertise = "wrong" })
+		if err := n.ready(x, 10*time.Second); err == nil || !strings.Contains(err.Error(), "address wrong") {
+			t.Errorf("Ready returns %v", err)
+		}
+	})
+}

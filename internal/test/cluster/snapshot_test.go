@@ -23,6 +23,8 @@ type keeper struct {
 	network
 	dir string
 	log *testenv.Log // of the last node
+
+	configure func(*swim.Config) // of all nodes; optional
 }
 
 func keeping(t *testing.T, test func(k *keeper)) {
@@ -38,6 +40,9 @@ func (k *keeper) start(name string, configure ...func(*swim.Config)) *swim.Node 
 	k.log = new(testenv.Log)
 	return k.network.start(name, append([]func(*swim.Config){func(c *swim.Config) {
 		c.Snapshot, c.Logger = k.path(name), hclog.New(&hclog.LoggerOptions{Output: k.log, Level: hclog.Info})
+		if k.configure != nil {
+			k.configure(c)
+		}
 	}}, configure...)...)
 }
 
@@ -109,8 +114,8 @@ func TestRestartFromASnapshot(t *testing.T) {
 	})
 }
 
-// If no other member is alive, the previous members stay. Those that have left
-// are not kept, and those that have failed are.
+// Members that have failed or left stay until new ones take their places, or they
+// are dismissed.
 func TestSnapshotOutlivesTheCluster(t *testing.T) {
 	testenv.Long(t)
 	keeping(t, func(k *keeper) {
@@ -125,18 +130,31 @@ func TestSnapshotOutlivesTheCluster(t *testing.T) {
 		_ = d.Close()
 		_ = b.Close()
 		k.pass(time.Minute)
-		if got := k.remembers("a"); got != "c b" {
+		if got := k.remembers("a"); got != "c b d" {
 			k.Errorf("of b, which failed, c, which lives, and d, which left, it keeps %q", got)
 		}
 		_ = c.Close()
 		k.pass(3 * time.Hour) // nobody is in its table any more
-		if got := k.remembers("a"); got != "c b" || liveNames(a) != "a" {
+		if got := k.remembers("a"); got != "b c d" || liveNames(a) != "a" {
 			k.Errorf("alone it keeps %q and sees %s", got, liveNames(a))
 		}
 		k.start("b", noSnapshot)
 		k.pass(time.Minute)
 		if liveNames(a) != "a b" {
 			k.Errorf("it sees %s", liveNames(a))
+		}
+		e := k.start("e")
+		k.join(e, "a")
+		if k.pass(time.Minute); k.remembers("a") != "b e c" {
+			k.Errorf("after e has joined it keeps %q", k.remembers("a"))
+		}
+		_ = e.Close()
+		k.waitState(a, "e", swim.Failed)
+		if err := a.Dismiss(k.Context(), "e"); err != nil {
+			k.Fatal(err)
+		}
+		if k.pass(time.Minute); k.remembers("a") != "b c" {
+			k.Errorf("after e was dismissed it keeps %q", k.remembers("a"))
 		}
 	})
 }

@@ -1,6 +1,7 @@
 package cluster_test
 
 import (
+	"bytes"
 	"context"
 	"crypto/sha256"
 	"encoding/binary"
@@ -152,6 +153,9 @@ func TestHostileState(t *testing.T) {
 				t.Fatal(err)
 			}
 			answer, _ := io.ReadAll(conn)
+			if name == "too large" {
+				answer = bytes.TrimPrefix(answer, frame([]byte("\x00swim\x13"))) // its rejection
+			}
 			if merged := own.String() == "lie true"; merged != test.merged || (len(answer) > 0) != test.merged {
 				t.Errorf("%s leaves %q and is answered %d bytes", name, own, len(answer))
 			}

@@ -388,3 +388,54 @@ func TestStateIsNotLostWithTheSeed(t *testing.T) {
 		})
 	}
 }
+
+// The members delete the word of one that has failed, and it misses a new word.
+// All have both as soon as it is back.
+func TestStateReturnsWithTheMember(t *testing.T) {
+	bubble(t, func(t *testing.T, n network) {
+		var all []*words
+		var nodes []*swim.Node
+		for _, name := range []string{"a", "b", "c", "d", "e"} {
+			w := newWords()
+			w.Event = func(e swim.Event) {
+				if w.mu.Lock(); e.Kind == swim.EventFailed {
+					delete(w.all, e.Member.Name)
+				}
+				w.mu.Unlock()
+			}
+			all, nodes = append(all, w), append(nodes, n.start(name, with(w), seeded("a")))
+		}
+		all[4].add("e")
+		n.pass(3 * time.Minute)
+		n.Isolate("e")
+		n.pass(12 * time.Second)
+		for _, w := range all[:4] {
+			w.add("new")
+		}
+		n.Heal()
+		for _, node := range nodes {
+			n.waitLive(node, 5)
+		}
+		n.pass(time.Second)
+		for i, w := range all {
+			if w.String() != "e new" {
+				t.Errorf("%s has %q", nodes[i].Local().Name, w)
+			}
+		}
+	})
+}
+
+// A node restarts without seeds, and the others find it.
+func TestStateReachesANodeThatIsFound(t *testing.T) {
+	bubble(t, func(t *testing.T, n network) {
+		a := n.start("a", with(newWords("apple")))
+		n.join(n.start("b", with(newWords())), "a")
+		_ = a.Close()
+		w := newWords()
+		a = n.start("a", with(w))
+		n.waitLive(a, 2)
+		if err := n.ready(a, 2*time.Second); err != nil || w.String() != "apple" {
+			t.Errorf("it has %q: %v", w, err)
+		}
+	})
+}

@@ -30,6 +30,9 @@ type generator struct {
 // generate returns the plan of a seed.
 func generate(seed uint64) plan {
 	g := generator{Rand: rand.New(rand.NewPCG(seed, 22)), plan: plan{seed: seed}}
+	if seed >= firstColdSeed {
+		return g.coldStart()
+	}
 	if g.nodes = 2 + g.IntN(9); g.IntN(10) == 0 {
 		g.nodes = 11 + g.IntN(maxNodes-10)
 	}
@@ -58,6 +61,10 @@ func generate(seed uint64) plan {
 	if layered {
 		g.drawLayers()
 	}
+	return g.sorted()
+}
+
+func (g *generator) sorted() plan {
 	slices.SortStableFunc(g.steps, func(a, b step) int { return cmp.Compare(a.at, b.at) })
 	return g.plan
 }

@@ -36,6 +36,7 @@ type history struct {
 
 	healed       time.Duration // the end of the last step
 	split        bool          // some processes had no address of the others then
+	apart        string        // a process lacked another one for too long, although snapshots or seeds connected all
 	disagreement string        // a difference between the views that outlasted its bound
 	idleRate     float64       // packets, dials and writes per second and process
 	end          time.Duration // of the observations
@@ -48,11 +49,13 @@ type record struct {
 	id      int // its index in history.processes
 	place   int
 	name    string
-	epoch   uint64
-	life    span // until it crashed or began to leave
+	epoch   uint64    // the last one
+	epochs  []uint64  // it takes another one if its clock is behind that of a predecessor
+	known   []*record // those that ran at its start, and were in its seeds or snapshot
+	life    span      // until it crashed or began to leave
 	pauses  []span
 	slow    []span
-	delayed []span // in which Stats.Delayed may have been true
+	delayed []span // in which Stats.Delayed may have been true, or it was unfit
 
 	events    []event // from Node.Events, without delay
 	callbacks []event // from the Delegate

@@ -1,6 +1,7 @@
 package scenario
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"math/rand/v2"
@@ -170,6 +171,7 @@ type socket struct {
 	*transport.Memory
 	net     *network
 	host    *host
+	chosen  string    // a wrong address, or ""
 	closed  bool      // guarded by net.mu, as is streams
 	streams []*stream // the open ones
 }
@@ -179,6 +181,8 @@ func (n *network) listen(h *host) (*socket, error) {
 	n.change(func() { h.down = false })
 	return &socket{Memory: m, net: n, host: h}, err
 }
+
+func (s *socket) Addr() string { return cmp.Or(s.chosen, s.host.addr) }
 
 // Prompt lets the node send as it does over UDP.
 func (*socket) Prompt() bool { return true }

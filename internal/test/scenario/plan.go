@@ -15,14 +15,16 @@ import (
 // plan describes one run. It refers to places in the network by number. A place
 // has at most one process at a time, and its links outlast a restart.
 type plan struct {
-	seed     uint64 // of the choices of the nodes and the network
-	nodes    int    // the number of places that have a process at the start
-	places   int    // the number of all places: the size for Node.Majority
-	discover bool   // Config.Discover returns the addresses of all processes
-	sealed   bool
-	layers   layers
-	settings []string // of Config, such as "Limits.Streams=4"
-	steps    []step
+	seed      uint64 // of the choices of the nodes and the network
+	nodes     int    // the number of places that have a process at the start
+	places    int    // the number of all places: the size for Node.Majority
+	discover  bool   // Config.Discover returns the addresses of all processes
+	seeds     []int  // the places whose addresses are the seeds of each process, running or not
+	sealed    bool
+	snapshots bool // each place keeps one
+	layers    layers
+	settings  []string // of Config, such as "Limits.Streams=4"
+	steps     []step
 }
 
 // step is a fault or a call. It does nothing at a place without a suitable
@@ -53,7 +55,14 @@ const (
 	startBare    kind = "start-without-seeds"
 	startMoved   kind = "start-moved"
 	startRenamed kind = "start-renamed"
-	startNew     kind = "start-new" // with another name and address
+	startNew     kind = "start-new"   // with another name and address
+	startEarly   kind = "start-early" // it chooses a wrong address, and its host gets the right one later
+)
+
+// Faults of the machines at a, with or without a process.
+const (
+	wipe  kind = "wipe"  // the snapshot is lost, unless a process runs
+	clock kind = "clock" // the wall clock steps to n seconds ahead
 )
 
 // Faults of the links between a and b. Places in neither bridge a cut.
@@ -87,10 +96,10 @@ const (
 )
 
 var (
-	startKinds = []kind{start, startBare, startMoved, startRenamed, startNew}
+	startKinds = []kind{start, startBare, startMoved, startRenamed, startNew, startEarly}
 	linkKinds  = []kind{cut, oneWay, loss, delay, mtu, noPackets, noStreams, noRoute}
 	callKinds  = []kind{setMeta, broadcast, send, ask, rotate, dismiss, join, ready}
-	kinds      = slices.Concat([]kind{kill, vanish, unplug, leave, pause, slow, expect, await}, startKinds, linkKinds, callKinds)
+	kinds      = slices.Concat([]kind{kill, vanish, unplug, leave, pause, slow, wipe, clock, expect, await}, startKinds, linkKinds, callKinds)
 )
 
 // String returns the line that parse reads, such as
@@ -99,6 +108,12 @@ func (p plan) String() string {
 	text := fmt.Sprintf("seed=%d nodes=%d places=%d", p.seed, p.nodes, p.places)
 	if p.discover {
 		text += " discover"
+	}
+	if p.seeds != nil {
+		text += " seeds=" + formatPlaces(p.seeds)
+	}
+	if p.snapshots {
+		text += " snapshots"
 	}
 	if p.sealed {
 		text += " sealed"
@@ -153,7 +168,7 @@ func formatPlaces(places []int) string {
 
 // parse returns the plan that String has written.
 func parse(text string) (p plan, err error) {
-	parts := strings.Split(text, ";")
+	parts, seeds := strings.Split(text, ";"), ""
 	for _, field := range strings.Fields(parts[0]) {
 		if set(new(swim.Config), field) {
 			p.settings = append(p.settings, field)
@@ -168,11 +183,15 @@ func parse(text string) (p plan, err error) {
 			p.places, err = strconv.Atoi(value)
 		case "discover":
 			p.discover = true
+		case "seeds":
+			seeds = value
+		case "snapshots":
+			p.snapshots = true
 		case "sealed":
 			p.sealed = true
 		default:
 			if p.layers = p.layers.with(key, value); !slices.Contains(choices[key], value) {
-				err = fmt.Errorf("unknown field %q; use seed, nodes, places, discover, sealed, a setting such as Limits.Streams=4, or a layer such as transport=tls", field)
+				err = fmt.Errorf("unknown field %q; use seed, nodes, places, discover, seeds, snapshots, sealed, a setting such as Limits.Streams=4, or a layer such as transport=tls", field)
 			}
 		}
 		if err != nil {
@@ -181,6 +200,11 @@ func parse(text string) (p plan, err error) {
 	}
 	if p.places = max(p.places, p.nodes); p.nodes < 1 {
 		return plan{}, fmt.Errorf("%q has no nodes; begin with nodes=3, for example", parts[0])
+	}
+	if seeds != "" {
+		if p.seeds, err = parsePlaces(seeds, p.places); err != nil {
+			return plan{}, err
+		}
 	}
 	for _, part := range parts[1:] {
 		s, err := parseStep(strings.Fields(part), p.places)

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim"
+	machine "github.com/swim-go/swim/internal/host"
 	"github.com/swim-go/swim/query"
 	"github.com/swim-go/swim/security"
 	"github.com/swim-go/swim/swimtest"
@@ -18,10 +19,12 @@ import (
 // change life and pausedBy, so they read those without it.
 type process struct {
 	*record
-	cluster *swimtest.Cluster // of this node alone, to pause it
-	node    *swim.Node
-	queries *query.Queries
-	socket  *socket
+	cluster  *swimtest.Cluster // of this node alone, to pause it
+	node     *swim.Node
+	queries  *query.Queries
+	socket   *socket
+	machine  *machine.Host
+	snapshot string // its path, or ""
 
 	pausedBy int           // the number of steps
 	callback time.Duration // the duration of each
@@ -34,13 +37,15 @@ type place struct {
 	name    string
 	host    *host
 	keys    *security.Keyring
-	process *process // or nil
+	disk    []byte        // the snapshot
+	ahead   time.Duration // of its clock
+	process *process      // or nil
 }
 
-// start starts a process at a place, unless one takes part there. Its seeds
-// are at the given places, or at any.
-func (r *run) start(at int, how kind, seeds ...int) *process {
-	pl := &r.places[at]
+// start starts a process at a place, unless one takes part there. Its seeds are
+// those of the step, or else of the plan. Without snapshots, it gets any otherwise.
+func (r *run) start(at int, s *step) *process {
+	pl, how := &r.places[at], s.kind
 	if old := r.processAt(at); old != nil {
 		if old.survived() {
 			return nil
@@ -62,15 +67,36 @@ func (r *run) start(at int, how kind, seeds ...int) *process {
 	p := &process{socket: socket, cluster: r.clusters[len(r.all)], record: &record{
 		id: len(r.all), place: at, name: pl.name, life: span{r.now(), never}, missed: make(map[*record]int),
 	}}
+	var early time.Duration
+	if how == startEarly {
+		early = s.lasts
+	}
+	r.equip(p, pl, early)
+	machine.Next.Store(p.machine)
+	defer machine.Next.Store(nil)
 	p.queries = query.New(r.delegate(p))
 	p.queries.Handle("echo", func(_ context.Context, _ swim.Member, payload []byte) ([]byte, error) { return payload, nil })
-	cfg := swim.Config{Name: p.name, Delegate: p.queries.Delegate(), Logger: r.logger(p)}
-	if r.plan.discover {
+	cfg := swim.Config{Name: p.name, Delegate: p.queries.Delegate(), Logger: r.logger(p), Snapshot: p.snapshot}
+	switch {
+	case r.plan.discover:
 		cfg.Discover = func(context.Context) ([]string, error) { return r.addresses(), nil }
-	} else if how != startBare {
-		p.seeds = r.addresses(seeds...)
+	case how == startBare:
+	case s.b == nil && r.plan.seeds != nil:
+		for _, seed := range r.plan.seeds {
+			if h := r.places[seed].host; h != nil {
+				p.seeds = append(p.seeds, h.addr)
+			}
+		}
+	case s.b != nil || !r.plan.snapshots:
+		p.seeds = r.addresses(s.b...)
 		p.seeds = p.seeds[:min(len(p.seeds), maxSeeds)]
-		cfg.Seeds = p.seeds
+	}
+	cfg.Seeds = p.seeds
+	sought := r.sought(p)
+	for _, q := range r.living() {
+		if r.plan.discover || slices.Contains(p.seeds, q.socket.host.addr) || slices.Contains(sought, q) {
+			p.known = append(p.known, q.record)
+		}
 	}
 	if r.plan.sealed {
 		cfg.Sealer = sealers[r.plan.layers["sealer"]](pl.keys)
@@ -86,8 +112,11 @@ func (r *run) start(at int, how kind, seeds ...int) *process {
 	}
 	r.locked(func() { r.all, r.processes = append(r.all, p), append(r.processes, p.record) })
 	p.cluster.Network = r.net.memory
-	p.node = p.cluster.Start(func(_ int, to *swim.Config) { *to = cfg })
-	r.locked(func() { pl.process = p })
+	node := p.cluster.Start(func(_ int, to *swim.Config) { *to = cfg })
+	r.locked(func() { p.node, pl.process = node, p })
+	if r.isUnfit(p) {
+		p.delayed = append(p.delayed, span{r.now(), r.now() + samplePeriod})
+	}
 	r.notePhase()
 	events := p.node.Events(context.Background())
 	r.background.Go(func() {
@@ -113,7 +142,7 @@ const maxSeeds = 3
 func (r *run) addresses(places ...int) (addrs []string) {
 	for _, p := range r.living() {
 		if places == nil || slices.Contains(places, p.place) {
-			addrs = append(addrs, p.socket.Addr())
+			addrs = append(addrs, p.socket.host.addr)
 		}
 	}
 	return addrs
@@ -149,8 +178,16 @@ func (w warnings) Warn(msg string, args ...any) { w.log(msg, args) }
 
 // find returns the process that a member stands for. The caller holds r.mu.
 func (r *run) find(m swim.Member) *record {
-	if i := slices.IndexFunc(r.processes, func(p *record) bool { return p.epoch == m.Epoch && p.name == m.Name }); i >= 0 {
-		return r.processes[i]
+	for _, p := range slices.Backward(r.all) {
+		if p.name != m.Name {
+			continue
+		}
+		if p.node != nil {
+			p.noteEpoch(p.node.Local().Epoch)
+		}
+		if slices.Contains(p.epochs, m.Epoch) {
+			return p.record
+		}
 	}
 	return nil
 }
@@ -185,7 +222,7 @@ func (r *run) delegate(p *process) swim.Delegate {
 		})
 	}
 	return swim.DelegateFuncs{
-		Start: func(n *swim.Node) { r.locked(func() { p.epoch = n.Local().Epoch }) },
+		Start: func(n *swim.Node) { r.locked(func() { p.noteEpoch(n.Local().Epoch) }) },
 		Event: func(e swim.Event) {
 			callback(func() { p.callbacks = append(p.callbacks, event{Event: e, at: r.now()}) })
 		},
@@ -234,7 +271,7 @@ func (r *run) noteClosed(p *process) {
 	r.locked(func() {
 		p.closed = true
 		if pl := &r.places[p.place]; pl.process == p {
-			pl.process = nil
+			pl.process, pl.disk = nil, p.readSnapshot()
 		}
 	})
 	r.notePhase()

@@ -45,8 +45,10 @@ type bug struct {
 }
 
 const (
-	cutOff  = "nodes=3; 1s cut a=0 b=1-2 for=20s"
-	talking = "nodes=3; 1s broadcast a=0 for=2s every=1s; 1s send a=0 b=1; 1s meta a=0"
+	cutOff = "nodes=3; 1s cut a=0 b=1-2 for=20s"
+	// Two pairs form while the network is cut.
+	coldBoot = "nodes=4 snapshots; 1s leave a=0-3; 10s cut a=0-1 b=2-3 for=40s; 10s start a=0-3"
+	talking  = "nodes=3; 1s broadcast a=0 for=2s every=1s; 1s send a=0 b=1; 1s meta a=0"
 )
 
 var bugs = []bug{
@@ -66,6 +68,9 @@ var bugs = []bug{
 		p.events = slices.DeleteFunc(p.events, func(e event) bool { return e.Kind == swim.EventDeclaredFailed })
 	}},
 	{promise: "views-agree", plan: talking, configure: silent(0, time.Hour)},
+	{promise: "cold-start-unites", plan: coldBoot, configure: func(_ int, cfg *swim.Config) { cfg.Timing.SeedInterval = -1 }},
+	{promise: "start-joins", plan: "nodes=2 snapshots; 1s leave a=1; 40s start a=1", configure: func(_ int, cfg *swim.Config) { cfg.Snapshot = "" }},
+	{promise: "no-false-conflict", plan: talking, falsify: func(h *history) { h.processes[0].events[0].Kind = swim.EventConflict }},
 	{promise: "dismissal-spreads", plan: "nodes=3; 1s kill a=2; 5s dismiss a=0", falsify: func(h *history) { h.processes[1].missing[0].State = swim.Failed }},
 	{promise: "metadata-spreads", plan: talking, configure: silent(0, 3*time.Second)},
 	{promise: "events-add-up", plan: cutOff, configure: delegated(func(d *faulty) { d.lostEvent = swim.EventFailed })},

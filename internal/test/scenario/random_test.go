@@ -69,6 +69,8 @@ func TestRandom(t *testing.T) {
 			seeds = append(seeds, firstDismissingSeed+i/10)
 		} else if i%3 == 0 {
 			seeds = append(seeds, firstLayeredSeed+i/3)
+		} else if i%3 == 1 {
+			seeds = append(seeds, firstColdSeed+i/3)
 		}
 	}
 	if *seedFlag != 0 {

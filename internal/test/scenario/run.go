@@ -34,6 +34,7 @@ type run struct {
 	options
 	t          *testing.T
 	plan       plan
+	dir        string // for snapshots
 	zero       time.Time
 	net        *network
 	key        security.Key // the latest one
@@ -69,7 +70,9 @@ func execute(t *testing.T, p plan, o options) (h *history) {
 		h.prepare()
 	}()
 	testenv.VirtualWith(t, fmt.Sprint(p.seed), func(t *testing.T) {
-		r.t = t
+		if r.t = t; p.snapshots {
+			r.dir = t.TempDir()
+		}
 		before := countGoroutines()
 		r.form()
 		for i := range p.steps {
@@ -121,7 +124,7 @@ func (r *run) form() {
 		r.places[i].keys = security.NewKeyring(r.key)
 	}
 	for i := range r.plan.nodes {
-		if p := r.start(i, startBare); i > 0 {
+		if p := r.start(i, &step{kind: startBare}); i > 0 {
 			if err := p.node.Join(context.Background(), r.all[0].socket.Addr()); err != nil {
 				r.t.Fatalf("%v joins, in the plan %v: %v", p, r.plan, err)
 			}
@@ -164,7 +167,11 @@ func (r *run) scheduleAtProcess(at time.Duration, place int, s *step) {
 	r.schedule(at, func() {
 		switch p := r.processAt(place); {
 		case slices.Contains(startKinds, s.kind):
-			r.start(place, s.kind, s.b...)
+			r.start(place, s)
+		case s.kind == clock:
+			r.stepClock(place, time.Duration(s.n)*time.Second)
+		case s.kind == wipe:
+			r.locked(func() { r.places[place].disk = nil })
 		case p == nil || !p.survived():
 		case s.kind == kill || s.kind == vanish || s.kind == unplug:
 			r.crash(p, s.kind)
@@ -183,7 +190,7 @@ func (r *run) scheduleAtProcess(at time.Duration, place int, s *step) {
 			r.call(p, s)
 		}
 	})
-	if s.kind == pause || s.kind == slow {
+	if s.kind == pause || s.kind == slow || s.kind == startEarly {
 		r.schedule(at+s.lasts, func() { undo() })
 	}
 }
@@ -244,7 +251,7 @@ func (r *run) sample() {
 		if p.node.Majority(r.size) {
 			p.majority = append(p.majority, now)
 		}
-		if r.samples%statsEvery == 0 && r.wasDeclaredFailed(p) && p.node.Stats().Delayed {
+		if r.isUnfit(p) || r.samples%statsEvery == 0 && r.wasDeclaredFailed(p) && p.node.Stats().Delayed {
 			const gap = statsEvery * samplePeriod
 			if last := len(p.delayed) - 1; last >= 0 && p.delayed[last].to >= now-gap {
 				p.delayed[last].to = now + gap

@@ -21,7 +21,7 @@ const idleTime, idleCycle = 10 * time.Second, 30 * time.Second
 // settle follows the nodes from the last step to the end.
 func (r *run) settle() {
 	r.observeUntil(r.now() + time.Millisecond)
-	r.healed, r.split = r.now(), r.isSplit()
+	r.healed, r.split = r.now(), r.isSplit(false)
 	r.logf("HEALED")
 	r.awaitAgreement()
 	if living := r.living(); len(living) > 0 && r.settled() {
@@ -52,19 +52,20 @@ const fewFailed = 4
 // SeedInterval. In a larger cluster, a seed that only one has waits longer.
 const fewSeekers = 4
 
-// isSplit reports whether some processes have no way to find the others.
-func (r *run) isSplit() bool {
+// isSplit reports whether some processes have no way to find the others. With cold,
+// only their snapshots and seeds count.
+func (r *run) isSplit(cold bool) bool {
 	living := r.living()
 	known := sides(sequence(len(r.processes)))
 	for _, p := range living {
-		missing := missingAt(p.node)
+		missing, sought := missingAt(p.node), r.sought(p)
 		for _, q := range living {
 			m, ok := p.node.Member(q.name)
 			// A new process without seeds waits for its turn among the failed members.
 			soon := m.Epoch == q.node.Local().Epoch || len(missing) <= fewFailed
-			seeks := slices.Contains(p.seeds, q.socket.Addr()) && len(p.node.Members()) <= fewSeekers
+			seeks := slices.Contains(p.seeds, q.socket.host.addr) && len(p.node.Members()) <= fewSeekers || slices.Contains(sought, q)
 			wanted := m.State != swim.Left || slices.ContainsFunc(missing, func(other swim.Peer) bool { return other.Name == q.name })
-			if r.plan.discover || seeks || ok && soon && m.Addr == q.socket.Addr() && wanted && !r.hasLeft(m) {
+			if r.plan.discover || seeks || !cold && ok && soon && m.Addr == q.socket.host.addr && wanted && !r.hasLeft(m) {
 				known.join(p.record, q.record)
 			}
 		}
@@ -88,6 +89,7 @@ func (r *run) awaitAgreement() {
 		r.observeUntil(r.now() + r.goneLimitBlocked + time.Second)
 		return
 	}
+	connected := !r.isSplit(true)
 	var sent []int // at each second of agreement
 	for time.Duration(len(sent)-1)*time.Second < r.aftermath {
 		r.observeUntil(r.now() + time.Second)
@@ -106,6 +108,9 @@ func (r *run) awaitAgreement() {
 		}
 		if r.now() > since+r.agreeLimit {
 			r.disagreement = fmt.Sprintf("%v after the last step, %s", round(r.now()-r.healed), problem)
+			if living := r.living(); connected && slices.ContainsFunc(living, func(p *process) bool { return len(p.node.Members()) < len(living) }) {
+				r.apart = problem
+			}
 			return
 		}
 	}
@@ -125,7 +130,10 @@ func (r *run) awaitAgreement() {
 func (r *run) difference(living []*process, observers ...*process) string {
 	truth := make(map[string]swim.Member, len(living))
 	for _, p := range living {
-		truth[p.name] = swim.Member{Name: p.name, Addr: p.socket.Addr(), State: swim.Alive, Epoch: p.epoch, Meta: r.lastMeta(p)}
+		truth[p.name] = swim.Member{Name: p.name, Addr: p.socket.host.addr, State: swim.Alive, Epoch: p.node.Local().Epoch, Meta: r.lastMeta(p)}
+		if len(living) == 1 && p.socket.chosen != "" { // no member tells it of its mistake
+			return ""
+		}
 	}
 	for _, p := range observers {
 		listed := 0

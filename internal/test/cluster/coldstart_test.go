@@ -1,0 +1,197 @@
+package cluster_test
+
+import (
+	"context"
+	"fmt"
+	"net"
+	"os"
+	"slices"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/swim-go/swim"
+	"github.com/swim-go/swim/internal/test/testenv"
+	"github.com/swim-go/swim/transport"
+)
+
+// stop ends a node as SIGTERM ends an agent.
+func (n network) stop(node *swim.Node) {
+	_ = node.Leave(n.Context()) // the last members may be gone already
+	_ = node.Close()
+}
+
+// ready returns the result of Ready after at most limit.
+func (n network) ready(node *swim.Node, limit time.Duration) error {
+	ctx, cancel := context.WithTimeout(n.Context(), limit)
+	defer cancel()
+	return node.Ready(ctx)
+}
+
+// form starts nodes with snapshots that have joined the first.
+func (k *keeper) form(names ...string) (nodes []*swim.Node) {
+	for _, name := range names {
+		nodes = append(nodes, k.start(name))
+		k.join(nodes[len(nodes)-1], names[0])
+	}
+	k.pass(time.Second)
+	return nodes
+}
+
+// Hosts without seeds are shut down one after the other. Each start makes the
+// cluster whole again, also if the members have long forgotten each other.
+func TestOrderlyShutdownAndStart(t *testing.T) {
+	for _, gap := range []time.Duration{0, time.Minute, 5 * time.Minute} {
+		for _, order := range []string{"abcdef", "fedcba", "afbecd"} {
+			t.Run(fmt.Sprint(order, " every ", gap), func(t *testing.T) {
+				if gap > 0 && order != "abcdef" {
+					testenv.Long(t)
+				}
+				keeping(t, func(k *keeper) {
+					k.configure = func(c *swim.Config) { c.Timing.ForgetAfter = 2 * time.Minute }
+					for _, node := range k.form("a", "b", "c", "d", "e", "f") {
+						k.stop(node)
+						k.pass(gap)
+					}
+					var nodes []*swim.Node
+					for _, name := range order {
+						nodes = append(nodes, k.start(string(name)))
+						k.pass(2 * time.Second)
+						for _, node := range nodes {
+							if len(node.Members()) != len(nodes) {
+								k.Fatalf("2 s after the start of %c, %s lists %s", name, node.Local().Name, liveNames(node))
+							}
+						}
+						k.pass(gap)
+					}
+				})
+			})
+		}
+	}
+}
+
+// Released versions leave departed members out of their snapshots. So only the
+// nodes that were stopped first know the others, and they have company by then.
+func TestStartFromSnapshotsOfARelease(t *testing.T) {
+	keeping(t, func(k *keeper) {
+		k.put("a", snapshotOf("", "a", 1, "b", "c", "d"))
+		k.put("b", snapshotOf("", "b", 1, "c", "d"))
+		k.put("c", snapshotOf("", "c", 1, "d"))
+		k.put("d", snapshotOf("", "d", 1, "c"))
+		var last *swim.Node
+		for _, name := range []string{"a", "b", "c", "d"} {
+			k.pass(time.Minute)
+			last = k.start(name)
+		}
+		if took := k.waitLive(last, 4); took > 40*time.Second {
+			k.Errorf("one cluster after %v", took)
+		}
+	})
+}
+
+// A member leaves, and runs again with its name and address, but without its
+// snapshot. It is taken back unless it belongs to another cluster by now.
+func TestDepartedMemberWithoutItsSnapshot(t *testing.T) {
+	for _, test := range []struct{ company, want string }{{"", "a b c"}, {"x", "a b"}} {
+		t.Run("with "+test.company, func(t *testing.T) {
+			keeping(t, func(k *keeper) {
+				nodes := k.form("a", "b", "c")
+				k.stop(nodes[2])
+				k.pass(time.Minute)
+				if err := os.Remove(k.path("c")); err != nil {
+					k.Fatal(err)
+				}
+				k.Isolate("c")
+				c := k.start("c")
+				if test.company != "" {
+					k.start("x")
+					k.Heal()
+					k.join(c, "x")
+				}
+				k.Heal()
+				k.pass(2 * time.Minute)
+				k.stop(nodes[1])
+				k.start("b")
+				if k.pass(time.Minute); liveNames(nodes[0]) != test.want {
+					k.Errorf("a lists %s, want %s", liveNames(nodes[0]), test.want)
+				}
+			})
+		})
+	}
+}
+
+// A StatefulSet starts each pod when the one before it is ready, and its Service
+// names the pods that exist. The addresses in a snapshot are no seeds to wait for.
+func TestScaleToZeroAndBack(t *testing.T) {
+	keeping(t, func(k *keeper) {
+		var service atomic.Value
+		for round := range 2 {
+			var pods []*swim.Node
+			var addrs []string
+			for i := range 3 {
+				name, addr := fmt.Sprint("pod-", i), fmt.Sprintf("10.0.%d.%d:7946", round, i+1)
+				addrs = append(addrs, addr)
+				service.Store(slices.Clone(addrs))
+				pods = append(pods, k.start(addr, func(c *swim.Config) {
+					c.Name, c.Snapshot = name, k.path(name)
+					c.Discover = func(context.Context) ([]string, error) { return service.Load().([]string), nil }
+				}))
+				if err := k.ready(pods[i], time.Second); err != nil {
+					k.Fatalf("start %d of %s: %v", round+1, name, err)
+				}
+			}
+			for _, pod := range slices.Backward(pods) {
+				k.stop(pod)
+			}
+		}
+	})
+}
+
+// routed is an endpoint from which some addresses lead elsewhere.
+type routed struct {
+	*transport.Memory
+	route func(to string) string
+}
+
+func (r routed) WritePacket(p []byte, to string) error { return r.Memory.WritePacket(p, r.route(to)) }
+
+func (r routed) DialStream(ctx context.Context, to string) (net.Conn, error) {
+	return r.Memory.DialStream(ctx, r.route(to))
+}
+
+// The only seed is a load balancer. The first node finds itself behind it, and the
+// second one finds the first, although most of its attempts lead back to itself.
+func TestLoadBalancerAsSeed(t *testing.T) {
+	for name, change := range map[string]func(*swim.Config){
+		"streams": func(*swim.Config) {},
+		"packets": func(c *swim.Config) { c.Transport = struct{ swim.Transport }{c.Transport} },
+		"Merge":   func(c *swim.Config) { c.Merge = func(context.Context, swim.Member, []swim.Member) error { return nil } },
+	} {
+		t.Run(name, func(t *testing.T) {
+			bubble(t, func(t *testing.T, n network) {
+				start := func(name string) *swim.Node {
+					var turns atomic.Int64
+					return n.start(name, seeded("balancer"), func(c *swim.Config) {
+						c.Transport = routed{c.Transport.(*transport.Memory), func(to string) string {
+							if to != "balancer" {
+								return to
+							} else if turns.Add(1) <= 4 {
+								return name
+							}
+							return "a"
+						}}
+					}, change)
+				}
+				a := start("a")
+				if err := n.ready(a, time.Second); err != nil {
+					t.Error(err)
+				}
+				n.join(a, "balancer")
+				b := start("b")
+				if err := n.ready(b, time.Second); err != nil || liveNames(b) != "a b" {
+					t.Errorf("the second node lists %s: %v", liveNames(b), err)
+				}
+			})
+		})
+	}
+}

@@ -412,6 +412,9 @@ func (p *record) addUp(events []event, end time.Duration) string {
 		return ""
 	}
 	for _, m := range p.members {
+		if own, listed := view[m.Name]; listed && m.Name == p.name {
+			m.Epoch = own.Epoch // a node has no event for its own next epoch
+		}
 		if view[m.Name] != m {
 			return fmt.Sprintf("they add up to %.20v, and Members has %.20v", view[m.Name], m)
 		}

@@ -204,24 +204,42 @@ func (s *socket) WritePacket(p []byte, to string) error {
 }
 
 func (s *socket) DialStream(ctx context.Context, to string) (net.Conn, error) {
+	s.net.mu.Lock()
+	s.net.sent++
+	s.net.mu.Unlock()
+	if err := s.awaitLink(ctx, to); err != nil {
+		return nil, err
+	}
+	conn, err := s.newStream(s.Memory.DialStream(ctx, to))
+	if err != nil {
+		return nil, err
+	}
+	if err := s.awaitLink(ctx, to); err != nil { // a cut may have begun during the handshake
+		_ = conn.Close()
+		return nil, err
+	}
+	return conn, nil
+}
+
+// awaitLink waits until streams pass to an address and back.
+func (s *socket) awaitLink(ctx context.Context, to string) error {
 	n := s.net
 	n.mu.Lock()
-	n.sent++
 	for peer := n.hosts[to]; !s.closed && (n.between(s.host, peer).noStreams || n.between(peer, s.host).noStreams); {
 		changed, unrouted := n.changed, n.between(s.host, peer).noRoute
 		n.mu.Unlock()
 		if unrouted {
-			return nil, fmt.Errorf("opening a stream to %s: %w", to, syscall.EHOSTUNREACH)
+			return fmt.Errorf("opening a stream to %s: %w", to, syscall.EHOSTUNREACH)
 		}
 		select {
 		case <-changed:
 		case <-ctx.Done():
-			return nil, fmt.Errorf("opening a stream to %s: %w", to, ctx.Err())
+			return fmt.Errorf("opening a stream to %s: %w", to, ctx.Err())
 		}
 		n.mu.Lock()
 	}
 	n.mu.Unlock()
-	return s.newStream(s.Memory.DialStream(ctx, to))
+	return nil
 }
 
 func (s *socket) AcceptStream() (net.Conn, error) { return s.newStream(s.Memory.AcceptStream()) }

@@ -175,6 +175,7 @@ func (r *run) scheduleAtProcess(at time.Duration, place int, s *step) {
 		case p == nil || !p.survived():
 		case s.kind == kill || s.kind == vanish || s.kind == unplug:
 			r.crash(p, s.kind)
+		case s.kind == pause && p.socket.chosen != "": // swimtest pauses by the address
 		case s.kind == pause:
 			r.pause(p)
 			undo = func() { r.logf("END  %v", s); r.resume(p) }

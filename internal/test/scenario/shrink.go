@@ -62,7 +62,7 @@ func fewerPlaces(p plan) iter.Seq[plan] {
 			if c.places--; place < c.nodes {
 				c.nodes--
 			}
-			c.steps = slices.Clone(p.steps)
+			c.steps, c.seeds = slices.Clone(p.steps), without(p.seeds, place)
 			for i := range c.steps {
 				s := &c.steps[i]
 				s.a, s.b = without(s.a, place), without(s.b, place)

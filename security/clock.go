@@ -39,6 +39,7 @@ type clock struct {
 	since   time.Duration // when the wall clock was set back, if setBack
 	wall    int64         // its last reading
 	hint    reading       // of the first stranger that has agreed with it since, or zero
+	showAt  time.Duration // when a message next has the time of the wall clock
 }
 
 // reading is the state of a clock: the wall clock, the monotonic clock, and the
@@ -76,7 +77,7 @@ func (c *clock) now(maxSkew time.Duration) reading {
 		c.last.unix, c.last.mono = max(unix, c.last.unix), mono
 		return c.last
 	case !c.setBack:
-		c.setBack, c.since, c.hint = true, mono, reading{}
+		c.setBack, c.since, c.hint, c.showAt = true, mono, reading{}, mono+time.Second
 	}
 	if c.vouched && mono-c.since <= vouchedFor {
 		c.last.unix += ran
@@ -104,4 +105,15 @@ func (c *clock) follow(stamp int64, stranger bool, maxSkew time.Duration) bool {
 	}
 	c.last.unix, c.last.mono, c.setBack = unix, mono, false
 	return true
+}
+
+// stamp returns the time for a message, after a call of now. While the wall clock is not
+// followed, a few messages have its time all the same, further and further apart. So
+// peers whose clocks were corrected alike find out.
+func (c *clock) stamp() int64 {
+	if !c.setBack || c.last.mono < c.showAt {
+		return c.last.unix
+	}
+	c.showAt = c.last.mono + (c.last.mono - c.since)
+	return c.wall
 }

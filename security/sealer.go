@@ -241,7 +241,7 @@ func (s *KeyedSealer) appendPrefix(dst []byte, plainBytes int) ([]byte, box, err
 	if plainBytes > bulkBytes {
 		lane = 1
 	}
-	out, now := &s.sending[lane], s.received.now()
+	out, now := &s.sending[lane], s.received.stamp()
 	if out.id == (sessionID{}) || out.turn != now.turn || out.counter >= sessionMessages {
 		s.beginSessions(now.turn)
 	}

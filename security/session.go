@@ -136,10 +136,13 @@ func (t *sessions) box(id sessionID, key *ringKey) box {
 	return nil
 }
 
-func (t *sessions) now() reading {
+// stamp reads the clock for a message of this node.
+func (t *sessions) stamp() reading {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	return t.clock.now(t.maxSkew)
+	now := t.clock.now(t.maxSkew)
+	now.unix = t.clock.stamp()
+	return now
 }
 
 // own records the sessions of this node. A node receives its own messages, and

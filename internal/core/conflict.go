@@ -48,6 +48,9 @@ const (
 	// yieldPeriods is the number of periods without an update about a successor
 	// after which the members have forgotten it. Until then, each ack has one.
 	yieldPeriods = 30
+	// replacePeriods is the number of periods in which the members find that a process
+	// has ended, if its address responds.
+	replacePeriods = 8
 	// epochSpread is the maximum random step above the epoch of a successor.
 	// Several processes may return at once, and must not take the same epoch.
 	epochSpread = 1 << 20
@@ -110,7 +113,7 @@ func (r *refutation) yieldTo(u *wire.Update) {
 	case wire.Left:
 		s.returnAt = max(r.now, 1)
 	}
-	if protocol.Live(u.State) {
+	if protocol.Live(u.State) && r.hasRun(replacePeriods) {
 		r.reportConflict(r.table.addr(wire.Self), u.Epoch)
 	}
 }
@@ -137,8 +140,10 @@ func (r *refutation) noteAck(msg *wire.Message) {
 	}
 	if (r.seq-msg.Seq)%protocol.FirstWatchSeq < recentSeqs {
 		r.conflict.listed = true
-	} else {
-		r.successor.activeAt = r.now
+		return
+	}
+	if r.successor.activeAt = r.now; r.yields() && r.conflict.epoch != r.successor.claim.Epoch {
+		r.reportConflict(r.table.addr(wire.Self), r.successor.claim.Epoch)
 	}
 }
 
@@ -152,11 +157,17 @@ func (r *refutation) ackEpoch() (uint64, bool) {
 	return s.claim.Epoch, r.now-s.activeAt < activePeriods*r.ProbeInterval
 }
 
-// doubtConflict handles the word of a member that a later process runs at another
-// address. Soon after a start that may be a predecessor which has ended, if the clock
-// was set back. So it is told of this process, and its own response is the report.
+// hasRun reports whether the word of a member proves a conflict. For some periods after
+// a start, a process with a higher epoch may be one that has ended: the clock may have
+// been set back. Then it takes a sign of that process itself.
+func (r *refutation) hasRun(periods time.Duration) bool {
+	return r.now-r.born >= periods*r.ProbeInterval || r.NoReminders
+}
+
+// doubtConflict handles a later process at another address. If in doubt, it is told of
+// this process, and responds.
 func (r *refutation) doubtConflict(u *wire.Update) {
-	if r.now-r.born >= yieldPeriods*r.ProbeInterval || r.conflict.epoch == u.Epoch || r.NoReminders {
+	if r.hasRun(yieldPeriods) || r.conflict.epoch == u.Epoch {
 		r.reportConflict(strings.Clone(u.Addr), u.Epoch)
 	} else if r.now >= r.conflict.askAt {
 		r.conflict.askAt = r.now + r.ProbeInterval

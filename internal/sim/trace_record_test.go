@@ -139,6 +139,7 @@ func (r *recorder) readers(m *core.Machine, o *observed, now time.Duration, subj
 	read("OnProbation", bit(m.OnProbation()))
 	read("PacketsBlocked", bit(m.PacketsBlocked()))
 	read("Unreached", bit(m.Unreached()))
+	read("Reached", bit(m.Reached()))
 	read("Situation", int64(m.Situation()))
 	read("Replaced", bit(m.Replaced()))
 	read("Namesake", int64(m.Namesake().SeenAt), bit(m.Namesake().Ended))

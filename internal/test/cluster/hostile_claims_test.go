@@ -202,7 +202,7 @@ func (row claimRow) run(t *testing.T, n network, s setting) {
 	for _, node := range l.nodes {
 		n.waitLive(node, 5)
 	}
-	n.pass(10 * time.Second)
+	n.pass(31 * time.Second) // a younger node takes no member's word for a conflict
 	before := make([]map[string]uint64, 5)
 	for i, node := range l.nodes {
 		before[i] = counts(node.Stats())

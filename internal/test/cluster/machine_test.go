@@ -61,6 +61,23 @@ func TestJoinAfterClocksAreCorrected(t *testing.T) {
 	}
 }
 
+// The members agree on the corrected time by themselves, so they also reach one that
+// restarts without seeds.
+func TestRestartWithoutSeedsAfterClocksAreCorrected(t *testing.T) {
+	bubble(t, func(t *testing.T, n network) {
+		h, sealed := aheadBy(2*time.Hour), sealedWith(security.GenerateKey())
+		a := n.startOn(h, "a", sealed)
+		n.startOn(h, "b", sealed, seeded("a"))
+		n.startOn(h, "c", sealed, seeded("a"))
+		n.pass(time.Minute)
+		h.Ahead.Store(0)
+		_ = a.Close()
+		if took := n.waitLive(n.start("a", sealed), 3); took > time.Minute {
+			t.Errorf("back after %v", took)
+		}
+	})
+}
+
 // The members list the predecessor for a while, with a higher epoch and another
 // address. That is no conflict.
 func TestRestartElsewhereWithTheClockSetBack(t *testing.T) {

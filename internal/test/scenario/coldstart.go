@@ -82,6 +82,9 @@ func (g *generator) stepClocks(end time.Duration) {
 	switch choice := g.IntN(4); {
 	case choice == 0:
 	case choice == 1 && (!g.sealed || g.discover || g.snapshots):
+		if g.sealed { // a node that keeps the old time cannot reach a new one, which has to call
+			g.steps = slices.DeleteFunc(g.steps, func(s step) bool { return s.kind == wipe })
+		}
 		wrong := g.upTo(end)
 		g.add(step{at: wrong, kind: clock, a: sequence(g.places), n: pick(g, hours, hours, -hours)})
 		g.add(step{at: wrong + g.upTo(end), kind: clock, a: sequence(g.places)})

@@ -17,13 +17,15 @@
 // SeedInterval, so a seed that few of them have takes longer.
 //
 // Random plans have 2 to 40 nodes and faults of up to 2 minutes, 10 with WAN.
-// Streams stall but lose no data, clocks agree, and no two processes share a
-// name or an address at the same time. All nodes have the default layers and
+// Streams stall but lose no data, and no two processes share a name or an
+// address at the same time. All nodes have the default layers and
 // preset, or those that the header names, such as transport=tls timing=wan.
 // layers.go has the choices, and bounds.go what they change in the promises.
 //
 // SWIM_TESTS=ci runs 40 seeds, and SWIM_TESTS=all 300. Seeds from 1,000,000 on
-// also have dismissals, and those from 2,000,000 on draw their layers. These
+// also have dismissals, and those from 2,000,000 on draw their layers. From
+// 2,000,000,000 on, all processes stop and start again, with snapshots or seeds,
+// late addresses and clocks that step; a TMPDIR in memory speeds those up. These
 // flags list the seeds that break each promise, shrink the plan of one, and
 // print all that happens in a plan:
 //
@@ -57,6 +59,7 @@
 // (every) and a number (n). plan.go describes each kind:
 //
 //	processes at a   kill, vanish, unplug, leave, pause, slow, start, start-moved, ...
+//	machines at a    wipe, clock
 //	links, a to b    cut, one-way, loss, delay, mtu, no-packets, no-streams, no-route
 //	calls at a       meta, broadcast, send, ask, rotate, dismiss, join, ready
 //

@@ -34,6 +34,7 @@ type history struct {
 	unmet  string                  // the first expect or await step that failed
 	waited map[*step]time.Duration // in each await step
 
+	stepped      time.Duration // the last time that the clock of a process stepped forward
 	healed       time.Duration // the end of the last step
 	split        bool          // some processes had no address of the others then
 	apart        string        // a process lacked another one for too long, although snapshots or seeds connected all

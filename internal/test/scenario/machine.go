@@ -40,8 +40,10 @@ func (r *run) equip(p *process, pl *place, early time.Duration) {
 // stepClock sets the error of the wall clock at a place.
 func (r *run) stepClock(at int, ahead time.Duration) {
 	p := r.processAt(at)
-	if p != nil && p.pausedBy == 0 && ahead > r.places[at].ahead { // to the node, its machine has slept
-		r.locked(func() { p.pauses = append(p.pauses, span{r.now(), r.now()}) })
+	if p != nil && ahead > r.places[at].ahead { // to the node, its machine has slept
+		if r.stepped = r.now(); p.pausedBy == 0 {
+			r.locked(func() { p.pauses = append(p.pauses, span{r.now(), r.now()}) })
+		}
 	}
 	if r.places[at].ahead = ahead; p != nil {
 		p.machine.Ahead.Store(int64(ahead))

@@ -44,7 +44,8 @@ func broadcastOnceInOrder(h *history) string {
 // broadcastOrGap also checks that no count of NotifyMissed is too high, unless
 // the sender was declared failed while it ran. If the sender has ended, a
 // running member must have received that broadcast or a later one. The promise
-// ends if more than Limits.Members + 1,024 processes broadcast within 10 s.
+// ends if more than Limits.Members + 1,024 processes broadcast within 10 s, and for
+// an ended sender if a clock steps forward: its broadcasts then seem older.
 func broadcastOrGap(h *history) string {
 	if !h.settled() {
 		return ""
@@ -61,7 +62,7 @@ func broadcastOrGap(h *history) string {
 			if !p.survived() || c.by == p || c.err != nil || index(p.heard, c) >= 0 {
 				continue
 			}
-			if !p.knew(c.by, c.from) || !c.by.knew(p, c.from) || !h.leftTrace(c) {
+			if !p.knew(c.by, c.from) || !c.by.knew(p, c.from) || !h.leftTrace(c) || !c.by.survived() && h.stepped > c.from {
 				continue
 			}
 			if lost[c.by]++; lost[c.by] > p.missed[c.by] {

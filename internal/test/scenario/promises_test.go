@@ -69,7 +69,7 @@ var bugs = []bug{
 	}},
 	{promise: "views-agree", plan: talking, configure: silent(0, time.Hour)},
 	{promise: "cold-start-unites", plan: coldBoot, configure: func(_ int, cfg *swim.Config) { cfg.Timing.SeedInterval = -1 }},
-	{promise: "start-joins", plan: "nodes=2 snapshots; 1s leave a=1; 40s start a=1", configure: func(_ int, cfg *swim.Config) { cfg.Snapshot = "" }},
+	{promise: "start-joins", plan: "nodes=2; 1s leave a=1; 40s start a=1", configure: func(_ int, cfg *swim.Config) { cfg.Seeds = nil }},
 	{promise: "no-false-conflict", plan: talking, falsify: func(h *history) { h.processes[0].events[0].Kind = swim.EventConflict }},
 	{promise: "dismissal-spreads", plan: "nodes=3; 1s kill a=2; 5s dismiss a=0", falsify: func(h *history) { h.processes[1].missing[0].State = swim.Failed }},
 	{promise: "metadata-spreads", plan: talking, configure: silent(0, 3*time.Second)},
@@ -226,7 +226,7 @@ func TestPlansAreAsDescribed(t *testing.T) {
 	const seeds = 1000
 	seen, large := make(map[kind]bool), 0
 	for i := range uint64(seeds) {
-		seed := i + i%3*firstDismissingSeed
+		seed := i + [...]uint64{0, firstDismissingSeed, firstLayeredSeed, firstColdSeed}[i%4]
 		p := generate(seed)
 		if back, err := parse(p.String()); err != nil || !reflect.DeepEqual(back, generate(seed)) {
 			t.Fatalf("%v\nis read as\n%v: %v", p, back, err)

@@ -2,7 +2,7 @@ module github.com/swim-go/swim/ops/otel
 
 go 1.26.0
 
-require github.com/swim-go/swim v0.0.0-20261229032619-01323a1d205e
+require github.com/swim-go/swim v0.0.0-20261229044254-0d482a496fb1
 
 require (
 	go.opentelemetry.io/otel v1.48.0

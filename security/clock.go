@@ -23,9 +23,9 @@ const vouchedFor = time.Hour
 //     session all receivers would. The clock continues from the old time.
 //
 // But the peers that agreed with the old time may have had the same error. So in
-// the second case the clock follows as soon as a peer agrees with the wall clock,
-// and in any case after vouchedFor. In the former it stays in its sessions: peers
-// that were not corrected yet would reject new ones.
+// the second case the clock follows as soon as a peer agrees with the wall clock. It
+// keeps its sessions then, since peers that were not corrected yet would reject new
+// ones. Without such a peer, it follows after vouchedFor.
 type clock struct {
 	// read returns the wall clock and a monotonic clock. It is called with
 	// the lock of the sessions held.
@@ -38,8 +38,8 @@ type clock struct {
 	setBack bool
 	since   time.Duration // when the wall clock was set back, if setBack
 	wall    int64         // its last reading
-	hint    reading       // of the first stranger that has agreed with it since, or zero
-	showAt  time.Duration // when a message next has the time of the wall clock
+	hint    reading       // of the first unknown sender that has agreed with it since, or zero
+	shows   bool          // the next message has its time
 }
 
 // reading is the state of a clock: the wall clock, the monotonic clock, and the
@@ -77,7 +77,7 @@ func (c *clock) now(maxSkew time.Duration) reading {
 		c.last.unix, c.last.mono = max(unix, c.last.unix), mono
 		return c.last
 	case !c.setBack:
-		c.setBack, c.since, c.hint, c.showAt = true, mono, reading{}, mono+time.Second
+		c.setBack, c.since, c.hint = true, mono, reading{}
 	}
 	if c.vouched && mono-c.since <= vouchedFor {
 		c.last.unix += ran
@@ -90,30 +90,19 @@ func (c *clock) now(maxSkew time.Duration) reading {
 }
 
 // follow takes up the wall clock if that was set back and the time of a peer agrees
-// with it, and reports that. A stranger has to agree in two different seconds: a single
+// with it, and reports that. An unknown sender has to agree in two different seconds: one
 // message may have been on its way since that time was right.
-func (c *clock) follow(stamp int64, stranger bool, maxSkew time.Duration) bool {
+func (c *clock) follow(stamp int64, unknown bool, maxSkew time.Duration) bool {
 	if !c.setBack || max(stamp-c.wall, c.wall-stamp) > seconds(maxSkew) {
 		return false
 	}
 	unix, mono := c.read()
-	if stranger && c.hint == (reading{}) {
+	if unknown && c.hint == (reading{}) {
 		c.hint = reading{unix: stamp, mono: mono}
 	}
-	if stranger && (stamp == c.hint.unix || mono-c.hint.mono < time.Second) {
+	if unknown && (stamp == c.hint.unix || mono-c.hint.mono < time.Second) {
 		return false
 	}
 	c.last.unix, c.last.mono, c.setBack = unix, mono, false
 	return true
-}
-
-// stamp returns the time for a message, after a call of now. While the wall clock is not
-// followed, a few messages have its time all the same, further and further apart. So
-// peers whose clocks were corrected alike find out.
-func (c *clock) stamp() int64 {
-	if !c.setBack || c.last.mono < c.showAt {
-		return c.last.unix
-	}
-	c.showAt = c.last.mono + (c.last.mono - c.since)
-	return c.wall
 }

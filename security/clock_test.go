@@ -114,20 +114,22 @@ func aheadPair(t *testing.T) *pair {
 	return p
 }
 
-// Both clocks are corrected. The nodes find that out within seconds, and new ones get
-// in. Nothing opens again.
+// Both clocks are corrected. A new node gets in at its second attempt, and the other
+// node follows the first. Nothing opens again.
 func TestCorrectedClocksAreFollowed(t *testing.T) {
 	p := aheadPair(t)
 	old := sealOf(t, p.a, "old")
 	expect(t, p.b, old, nil)
 	p.aTime.set(-2 * time.Hour)
 	p.bTime.set(-2 * time.Hour)
-	for range 2 {
-		p.talk(t, nil, nil)
-		p.pass(time.Second)
-	}
+	p.meets(t, envelope.ErrSkew, envelope.ErrSkew)
+	p.pass(time.Second)
+	p.meets(t, envelope.ErrSkew, nil)
 	p.meets(t, nil, nil)
 	p.talk(t, nil, nil)
+	if got := int64(stampOf(sealOf(t, p.b, ""))); got != p.bTime.unix {
+		t.Errorf("the other node sends the time %d, want %d", got, p.bTime.unix)
+	}
 	expect(t, p.b, old, envelope.ErrReplay)
 }
 
@@ -154,7 +156,6 @@ func TestClockIsFollowedInTheEnd(t *testing.T) {
 	p.aTime.set(-2 * time.Hour)
 	for _, step := range []struct{ pass, ahead time.Duration }{{0, 2 * time.Hour}, {59 * time.Minute, 2 * time.Hour}, {2 * time.Minute, 0}} {
 		p.pass(step.pass)
-		sealOf(t, p.a, "") // it may show the wall clock
 		if got := int64(stampOf(sealOf(t, p.a, ""))) - p.aTime.unix; got != seconds(step.ahead) {
 			t.Errorf("after %v more it is %d s ahead, want %v", step.pass, got, step.ahead)
 		}
@@ -189,7 +190,6 @@ func TestSenderThatWasRolledBack(t *testing.T) {
 	p.talk(t, nil, nil)
 }
 
-// The exception is a single message that shows a wall clock which is not followed.
 func TestTimesOfASessionNeverGoBack(t *testing.T) {
 	p := newPair(t)
 	p.talk(t, nil, nil)
@@ -201,10 +201,7 @@ func TestTimesOfASessionNeverGoBack(t *testing.T) {
 		p.aTime.set(jump)
 		for range 50 {
 			next := sealOf(t, p.a, "")
-			if p.a.received.clock.setBack && int64(stampOf(next)) == p.aTime.unix {
-				next = sealOf(t, p.a, "")
-			}
-			if sessionOf(next) == sessionOf(last) && (stampOf(next) < stampOf(last) || counterOf(next) <= counterOf(last)) {
+			if sessionOf(next) == sessionOf(last) && (stampOf(next) < stampOf(last) || counterOf(next) != counterOf(last)+1) {
 				t.Fatalf("jump %d: time %d after %d, counter %d after %d", i,
 					stampOf(next), stampOf(last), counterOf(next), counterOf(last))
 			}

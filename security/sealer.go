@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim/internal/envelope"
+	"github.com/swim-go/swim/internal/unwrap"
 )
 
 // A sealed message, with numbers in network byte order:
@@ -57,7 +58,9 @@ const (
 //
 // Nodes that know each other do not need clocks. If a clock that peers agreed with
 // is set back by more than the maximum skew, the sealer ignores that until a peer
-// agrees with the new time, or for an hour.
+// agrees with the new time, or for an hour. Recorded messages of a sender whose
+// clock was ahead open at a restarted node when their time has come, and with them
+// its later ones.
 //
 // # Copies of a process
 //
@@ -102,6 +105,13 @@ func newSealer(keys *Keyring, a algorithm) *KeyedSealer {
 	s.received.init(systemTime())
 	s.received.retired = func(id keyID) bool { return keys.find(id) == nil }
 	return s
+}
+
+func init() {
+	envelope.KeepsOldTime = func(sealer envelope.Sealer, except bool) bool {
+		s, ok := unwrap.Find[*KeyedSealer](sealer)
+		return ok && s.received.keepsOldTime(except)
+	}
 }
 
 // fresh fills b with random numbers that a copy of this process does not have. A

@@ -141,8 +141,19 @@ func (t *sessions) stamp() reading {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	now := t.clock.now(t.maxSkew)
-	now.unix = t.clock.stamp()
+	if t.clock.shows && t.clock.setBack {
+		now.unix = t.clock.wall
+	}
+	t.clock.shows = false
 	return now
+}
+
+// keepsOldTime implements envelope.KeepsOldTime.
+func (t *sessions) keepsOldTime(except bool) bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.clock.shows = t.clock.shows || except
+	return t.clock.setBack
 }
 
 // own records the sessions of this node. A node receives its own messages, and

@@ -205,9 +205,13 @@ func (c *Cluster) Start(configure func(i int, cfg *swim.Config)) *swim.Node {
 func (c *Cluster) join(n *swim.Node, addr string) {
 	c.t.Helper()
 	var all []string
-	for _, other := range c.Running() {
-		seed := other.Local().Addr
-		if all = append(all, seed); !memnet.Cut(c.Network, addr, c.addrs[slices.Index(c.Nodes, other)]) {
+	running := c.Running()
+	for i, other := range c.Nodes {
+		seed, runs := other.Local().Addr, slices.Contains(running, other)
+		if _, paused := c.paused[other]; !runs && !paused {
+			continue
+		}
+		if all = append(all, seed); runs && !memnet.Cut(c.Network, addr, c.addrs[i]) {
 			if err := n.Join(c.t.Context(), seed); err != nil {
 				c.t.Fatalf("%s joins: %v", n.Local().Name, err)
 			}

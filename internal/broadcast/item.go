@@ -122,7 +122,7 @@ func (m *Machine) void(it *item) {
 }
 
 // lose gives up the payload of an announced broadcast. Others may have it, so
-// they are not told that it is void.
+// they are not told that it is void, unless it is a question.
 func (m *Machine) lose(it *item) {
 	question := it.b.Channel == protocol.QuestionChannel
 	if m.void(it); question {

@@ -92,6 +92,26 @@ func (m *Machine) retire(local *wire.Member) {
 	m.changes.byName[local.Name] = change{at: m.now, before: before}
 }
 
+// RolledBack reports that this node has just taken another epoch, because members know
+// later broadcasts of the last one. They may have taken those that it still keeps for
+// repetitions, so the new epoch begins with a gap of that size.
+func (m *Machine) RolledBack(now time.Duration) {
+	m.begin(now)
+	name, lost := m.cfg.Members.Local().Name, uint64(0)
+	if last := m.byLife[life{name, m.changes.byName[name].before.Epoch}]; last != nil {
+		for _, it := range last.items {
+			if it.b.Channel != "" && it.b.Channel != protocol.QuestionChannel {
+				lost++
+			}
+		}
+	}
+	if lost > 0 && m.self == nil {
+		o := m.ownOrigin()
+		o.next, o.end = 1+lost, 1+lost
+		m.updateMark(o)
+	}
+}
+
 // expireChanges removes old changes.
 func (m *Machine) expireChanges() {
 	c := &m.changes

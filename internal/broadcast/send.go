@@ -38,11 +38,7 @@ func (m *Machine) Broadcast(now time.Duration, channel, key string, payload []by
 		m.scheduleSweep() // the caller tries again after the next Tick
 		return QueueFull
 	}
-	if m.self == nil {
-		m.self = m.originOf(life{local.Name, local.Epoch})
-		m.self.counts, m.self.next, m.self.first, m.self.end = true, 1, 1, 1
-	}
-	o := m.self
+	o := m.ownOrigin()
 	b.Seq = o.next
 	it := m.newItem(o, &b, &local)
 	it.missing = false
@@ -60,6 +56,16 @@ func (m *Machine) Broadcast(now time.Duration, channel, key string, payload []by
 		o.last -= m.cfg.ForgetAfter
 	}
 	return Queued
+}
+
+// ownOrigin returns the origin of this node, which begins with its first broadcast.
+func (m *Machine) ownOrigin() *origin {
+	if m.self == nil {
+		local := m.cfg.Members.Local()
+		m.self = m.originOf(life{local.Name, local.Epoch})
+		m.self.counts, m.self.next, m.self.first, m.self.end = true, 1, 1, 1
+	}
+	return m.self
 }
 
 // isBurst reports whether this node broadcasts faster than others can put in

@@ -136,8 +136,8 @@ func (a *antiEntropy) receiveCompare(from Path, msg *wire.Message) {
 	reply := a.out.newResponse(from, protocol.Comparison)
 	reply.Seq = msg.Seq
 	switch knock := *protocol.RowCount(msg) == 0; {
-	case knock && a.cfg.Stranger != nil && a.cfg.Stranger(msg.Sender.Name):
-		*protocol.Verdict(reply) = protocol.Stranger
+	case knock && a.cfg.Welcomes != nil && a.cfg.Welcomes(msg.Sender.Name):
+		*protocol.Verdict(reply) = protocol.Welcome
 	case a.overloaded():
 		*protocol.Verdict(reply) = protocol.Later
 	case a.table.size()/2 > int(min(*protocol.RowCount(msg), 1<<30))+smallTable, a.mayLackDismissals(msg):

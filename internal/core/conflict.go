@@ -75,6 +75,8 @@ func (r *refutation) yields() bool {
 func (r *refutation) applyLaterEpoch(u *wire.Update) {
 	live := protocol.Live(u.State)
 	switch {
+	case r.isOwnFuture(u):
+		r.leaveFuture(u.Epoch)
 	case live && u.Addr != r.table.addr(wire.Self):
 		if u.Epoch >= r.successor.claim.Epoch {
 			r.successor = successor{}

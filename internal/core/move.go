@@ -52,13 +52,15 @@ func (r *refutation) tryOtherAddr() {
 	}
 }
 
-// acceptTrial announces the address that is being tried, if a message is its ping.
-func (r *refutation) acceptTrial(from Path, msg *wire.Message) {
+// acceptTrial announces the address that is being tried, and reports that, if a
+// message is its ping. Other pings have a digest, or another range of numbers.
+func (r *refutation) acceptTrial(msg *wire.Message) bool {
 	addr := r.reach.check.trial
-	if addr == "" || msg.Kind != protocol.Ping || msg.Sender.Name != r.move.by {
-		return
+	if addr == "" || msg.Kind != protocol.Ping || msg.Sender.Name != r.move.by || *protocol.ViewDigest(msg) != 0 || msg.Seq >= protocol.FirstWatchSeq {
+		return false
 	}
 	r.out.event(Event{Kind: Moved, By: r.move.by, Text: addr})
 	r.setAddr(addr)
 	r.told.wrong = true // gossip may not reach the sender, whose address can be wrong too
+	return true
 }

@@ -116,8 +116,8 @@ const (
 	// Looped: the Join with number Seq has ended, because its address leads to
 	// this node.
 	Looped
-	// RolledBack: the member By has seen a later state of this process, which has
-	// therefore begun another epoch.
+	// RolledBack: the members have seen a later state of this process, which has
+	// therefore begun another epoch. By is the one that has shown it, or "".
 	RolledBack
 	// Moved: the member By has reached this node at the address Text, which it
 	// announces from now on.

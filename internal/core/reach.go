@@ -274,10 +274,9 @@ func (r *refutation) noteMessage(from Path, msg *wire.Message) {
 	if !from.Stream {
 		r.reach.packetsUntil = r.now + packetPeriods*r.ProbeInterval
 	}
-	if !isAddressed(msg) {
+	if !isAddressed(msg) || r.acceptTrial(msg) { // a late ping may have been for another address, so that is checked again
 		return
 	}
-	r.acceptTrial(from, msg)
 	r.reach.proven, r.reach.provenAt = true, r.now
 	if r.reach.witness != msg.Sender.Name {
 		r.reach.witness = r.table.keepName(msg.Sender.Name)

@@ -98,7 +98,7 @@ func (r *refutation) applyClaim(u *wire.Update) {
 		// would increase both incarnations without end.
 		r.reportConflict(strings.Clone(u.Addr), u.Epoch)
 	case u.Incarnation > self.Incarnation && r.cfg.Rollbacks: // only this process raises it
-		r.leaveFuture()
+		r.leaveFuture(self.Epoch)
 	case r.reach.unreached:
 		r.withholdRefutation(u)
 	case r.told.accused && r.reach.check.awaitsStream():
@@ -170,8 +170,14 @@ func (r *refutation) startEpoch(epoch uint64) {
 	r.table.setSelf(r.table.keepIdentity(identity), 0)
 }
 
-// renew announces the next epoch.
-func (r *refutation) renew() { r.announceEpoch(r.table.epoch() + 1) }
+// renew announces another epoch.
+func (r *refutation) renew() {
+	if r.cfg.Rollbacks {
+		r.leaveFuture(r.table.epoch())
+	} else {
+		r.announceEpoch(r.table.epoch() + 1)
+	}
+}
 
 // announceEpoch starts and announces an epoch, unless this node has left.
 func (r *refutation) announceEpoch(epoch uint64) {

@@ -101,11 +101,13 @@ func (ms *messages) transmit(p *reliableSend) {
 	msg := ms.out.newStream(ms.table.addr(p.ref), protocol.User)
 	msg.Seq, msg.Target, *protocol.TargetEpoch(msg), msg.Payload = p.seq, p.name, p.epoch, p.payload
 	short := ms.out.freeBytes(msg) >= 0
-	if *protocol.Stamp(msg) = p.stamp; short && ms.out.freeBytes(msg) < 0 { // the longest payloads leave no space
-		if short = p.tries == 0; short {
-			*protocol.Stamp(msg), p.stamp = 0, 0
+	*protocol.Stamp(msg) = p.stamp
+	for _, small := range [...]uint32{1 + p.stamp%127, 0} { // the longest payloads leave less space
+		if short && p.tries == 0 && ms.out.freeBytes(msg) < 0 {
+			*protocol.Stamp(msg), p.stamp = small, small
 		}
 	}
+	short = short && ms.out.freeBytes(msg) >= 0
 	if inPacket && short {
 		ms.out.avoidStream()
 	}

@@ -55,19 +55,30 @@ func (r *refutation) noteResponse(msg *wire.Message) {
 		return
 	}
 	if latest := protocol.LatestSeq(msg); latest != 0 && isLater(latest, r.seq) && r.usedSince(r.epochSeq, msg.Seq) {
-		r.leaveFuture()
+		r.leaveFuture(r.table.epoch())
 	}
 }
 
-// leaveFuture begins another epoch, because this one has been further. The sender
-// of the evidence is told at once, since this node is about to talk to it.
-func (r *refutation) leaveFuture() {
+// rollbackStep is the distance to the epoch after a rollback. No restart takes such a
+// step, so a process that is rolled back again knows that epoch as its own. It does for
+// maxRollbacks of them.
+const rollbackStep, maxRollbacks = 1 << 24, 1 << 10
+
+// isOwnFuture reports whether this process has taken a later epoch before a rollback.
+func (r *refutation) isOwnFuture(u *wire.Update) bool {
+	lead := u.Epoch - r.table.epoch()
+	return r.cfg.Rollbacks && u.Addr == r.table.addr(wire.Self) && lead%rollbackStep == 0 && lead/rollbackStep <= maxRollbacks
+}
+
+// leaveFuture begins the epoch after one in which this process has been further. The
+// sender of the evidence is told at once, since this node is about to talk to it.
+func (r *refutation) leaveFuture(epoch uint64) {
 	if r.table.self().state == wire.Left {
 		return
 	}
 	by := r.table.keepName(r.in.sender)
 	r.out.event(Event{Kind: RolledBack, By: by})
-	r.renew()
+	r.announceEpoch(epoch + rollbackStep)
 	r.out.event(Event{Kind: DeclaredFailed, By: by}) // as all members do with a replaced process
 	if ref, ok := r.table.find(by); ok {
 		r.out.addUpdate(r.out.newPacketFor(ref, protocol.Gossip), r.claim())

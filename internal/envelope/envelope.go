@@ -47,6 +47,11 @@ type rollout interface {
 	Plain() (accept, send bool)
 }
 
+// KeepsOldTime reports whether a sealer ignores that the wall clock was set back. With
+// except, its next message has the time of that clock all the same. Package security
+// sets it.
+var KeepsOldTime = func(sealer Sealer, except bool) bool { return false }
+
 // Envelope frames the packets of one cluster. It is safe for concurrent use if
 // its Sealer is.
 type Envelope struct {

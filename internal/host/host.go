@@ -11,7 +11,7 @@ import (
 type Host struct {
 	// Ahead is the error of its wall clock, in nanoseconds.
 	Ahead atomic.Int64
-	// Addrs returns the addresses at which its node listens now.
+	// Addrs returns the addresses at which its node listens now. It may be nil.
 	Addrs func() []string
 }
 

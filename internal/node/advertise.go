@@ -103,7 +103,7 @@ func (n *Node) findAddress(check addressCheck) {
 	}()
 	switch addr = n.layers.Transport.Addr(); {
 	case !check.unreached:
-	case n.clock.host != nil:
+	case n.clock.host != nil && n.clock.host.Addrs != nil:
 		others = n.clock.host.Addrs()
 	case !n.layers.OverMemory:
 		others = address.Others(addr, check.seen)

@@ -18,8 +18,8 @@ type answer struct {
 	err  error
 	// problem is that of the waiter.
 	problem error
-	// stranger reports that the responder to a knock has a cluster without this node.
-	stranger bool
+	// welcome is set in the response to a knock; see protocol.Welcome.
+	welcome bool
 }
 
 // waiter is a caller that waits for an answer, until its context ends.

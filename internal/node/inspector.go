@@ -6,6 +6,7 @@ import (
 
 	"github.com/swim-go/swim/internal/directory"
 	"github.com/swim-go/swim/internal/guest"
+	"github.com/swim-go/swim/internal/node/cause"
 	"github.com/swim-go/swim/internal/node/delivery"
 	"github.com/swim-go/swim/internal/node/snapshot"
 )
@@ -73,15 +74,21 @@ func (i Inspector) Snapshot(ctx context.Context, test bool) snapshot.State {
 	return i.node.snapshot.Check(ctx, test)
 }
 
-// OversizedState returns the size of the state of the StateDelegate and its limit,
-// if the state exceeds that. It asks the StateDelegate if it did at the last
-// exchange or test is set, unless ctx ends.
-func (i Inspector) OversizedState(ctx context.Context, test bool) (bytes, limit int) {
+// OversizedState returns why the state of the StateDelegate is too large, or why that
+// of another member keeps this node from having any, or nil. It asks the StateDelegate
+// if its state was too large at the last exchange or test is set, unless ctx ends.
+func (i Inspector) OversizedState(ctx context.Context, test bool) error {
 	s := i.node.states
-	if s.maxBytes > 0 && (test || s.oversize.Load() > 0) {
+	if s.maxBytes > 0 && (test || s.size.Load() > int64(s.maxBytes)) {
 		_ = s.delivery.CallState(ctx, func(d *delivery.Callbacks) { _ = s.checkSize(d.LocalState(false)) })
 	}
-	return int(s.oversize.Load()), s.maxBytes
+	if size := s.size.Load(); size > int64(s.maxBytes) {
+		return s.sizeError(int(size))
+	}
+	if problem := s.problem.Load(); problem != nil && cause.Of(*problem) == cause.ErrStateSize && !s.merged.Load() {
+		return *problem
+	}
+	return nil
 }
 
 // AddressProblem returns what is wrong with the address that this node announces, as

@@ -91,10 +91,8 @@ func (n *Node) publish(e *core.Event, in *port.Inbound) {
 				}
 			}
 		}
-	case core.LocalChanged:
-		if e.Before.Epoch != e.After.Epoch && n.layers.RenewSeal != nil {
-			n.layers.RenewSeal()
-		}
+	case core.RolledBack:
+		n.rolledBack(e.By)
 	case core.Synced:
 		n.joined(e)
 	case core.Unanswered:
@@ -133,6 +131,21 @@ func (n *Node) publish(e *core.Event, in *port.Inbound) {
 	}
 }
 
+// rolledBack gives up all that depends on the last epoch. by may be "".
+func (n *Node) rolledBack(by string) {
+	if n.layers.RenewSeal != nil {
+		n.layers.RenewSeal()
+	}
+	n.broadcasts.RolledBack(n.now())
+	for _, m := range n.machine.Peers(nil, 1) {
+		n.states.owe(cmp.Or(by, m.Name))
+	}
+	if n.MayWarn() {
+		n.Log.Warn("members have seen a later state of this process: continuing as if restarted",
+			"remedy", "none if its machine was rolled back to a snapshot; otherwise look for a copy of that machine")
+	}
+}
+
 // logEvent logs the events about the network around this node.
 func (n *Node) logEvent(e *core.Event) {
 	switch e.Kind {
@@ -156,11 +169,6 @@ func (n *Node) logEvent(e *core.Event) {
 		if n.MayWarn() {
 			n.Log.Warn("a member responds to packets, but not over streams", "member", e.After.Name, "addr", e.After.Addr,
 				"remedy", "let firewalls pass TCP as well as UDP to the port of each node")
-		}
-	case core.RolledBack:
-		if n.MayWarn() {
-			n.Log.Warn("a member has seen a later state of this process: continuing as if restarted", "member", e.By,
-				"remedy", "none if its machine was rolled back to a snapshot; otherwise look for a copy of that machine")
 		}
 	case core.Moved:
 		n.Log.Warn("announcing another address of this host, since the first one is not reached", "addr", e.Text, "by", e.By,

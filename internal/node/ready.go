@@ -14,6 +14,10 @@ import (
 // these limits.
 const minReadyPause, maxReadyPause = time.Millisecond, 50 * time.Millisecond
 
+// fewMembers is the size up to which agreement says little while seeds have yet to
+// respond: if all start together, the first to meet agree with each other.
+const fewMembers = 3
+
 var (
 	errAlone        = errors.New("this node is alone: no seed has accepted it")
 	errLastOne      = errors.New("this node is alone: all other members have failed or left")
@@ -95,6 +99,8 @@ func (n *Node) unready(now time.Duration, stateless bool) error {
 	case !m.Agrees():
 		have, want, differs := m.Agreement()
 		return disagreement{have, want, differs}
+	case m.Len() <= fewMembers && n.seeker != nil && !n.seeker.Tried() && now < n.cfg.Machine.ProbeTimeout/2:
+		return errSeedsPending
 	case !m.Reached():
 		return errNotReached
 	}

@@ -22,31 +22,34 @@ import (
 
 // Recognize returns nil if a member of the snapshot runs at a remembered address.
 // Any of them will do: the pods of a cluster may restart with each other's
-// addresses. One that has left may have taken its name to another cluster.
+// addresses. But a name may have moved to another cluster too. So if the member is a
+// former one, or this node has company already, that member has to welcome it.
 func (n seeking) Recognize(ctx context.Context, addr, member string, dialTime time.Duration) error {
 	if member == "" {
 		return nil
 	}
+	alone := n.directory.Live() <= 1
+	a := answer{by: member, welcome: alone}
 	if n.cfg.rules.namelessResponses { // but only its target responds to a ping
-		_, err := n.port.Ask(ctx, dialTime, addr, &wire.Message{Kind: protocol.Ping, Sender: n.directory.Sender(), Target: member})
-		return err
+		_, a.err = n.port.Ask(ctx, dialTime, addr, &wire.Message{Kind: protocol.Ping, Sender: n.directory.Sender(), Target: member})
+	} else {
+		a = n.askName(ctx, addr, dialTime)
 	}
-	a := n.askName(ctx, addr, dialTime)
-	if a.err == nil && !slices.ContainsFunc(n.snapshot.Members(), func(m snapshot.Member) bool { return m.Name == a.by && !(m.Left && a.stranger) }) {
+	if a.err == nil && !slices.ContainsFunc(n.snapshot.Members(), func(m snapshot.Member) bool { return m.Name == a.by && (a.welcome || alone && !m.Former || n.directory.LivesAt(addr)) }) {
 		return fmt.Errorf("%w, %q; add it to the seeds if it is of this one", cause.ErrReused, a.by)
 	}
 	return a.err
 }
 
-// isStranger implements core.Config.Stranger.
-func (n *Node) isStranger(name string) bool {
+// welcomes implements core.Config.Welcomes.
+func (n *Node) welcomes(name string) bool {
 	_, listed := n.machine.Peer(name)
-	return !listed && !n.snapshot.Has(name) && (n.machine.Len() > 1 || len(n.snapshot.Members()) > 0)
+	return listed || n.snapshot.Has(name) || n.machine.Len() <= 1 && len(n.snapshot.Members()) == 0
 }
 
 // knocked returns the answer in the response to a knock.
 func knocked(response *wire.Message) answer {
-	return answer{by: strings.Clone(response.Sender.Name), stranger: *protocol.Verdict(response) == protocol.Stranger}
+	return answer{by: strings.Clone(response.Sender.Name), welcome: *protocol.Verdict(response) == protocol.Welcome}
 }
 
 // askName asks for the name of the node at an address. As a join does, it tries

@@ -21,8 +21,10 @@ const (
 	// more return, a cut has healed, and any of them has the state of its side.
 	maxReturns = 8
 	// returnSpread is the time for each live member over which they spread their
-	// exchanges with one that has returned.
+	// exchanges with one that has returned. They add the time for a state at
+	// returnRate bytes a second.
 	returnSpread = 5 * time.Millisecond
+	returnRate   = 10 << 20
 	// returnTries is the maximum number of attempts. The other side may not have
 	// seen the return yet.
 	returnTries = 3
@@ -63,9 +65,7 @@ func (s *states) noteChange(before, after *Member) {
 	}
 	switch {
 	case before.State != 0 && before.Epoch == after.Epoch:
-		if s.returns.add(after.Name) {
-			s.Run(s.serveReturns)
-		}
+		s.owe(after.Name)
 	case !s.met:
 		s.met = true
 		name := after.Name // the event is used again
@@ -77,9 +77,17 @@ func (s *states) noteChange(before, after *Member) {
 	}
 }
 
+// owe schedules an exchange with a member. The loop calls it.
+func (s *states) owe(name string) {
+	if s.maxBytes > 0 && s.returns.add(name) {
+		s.Run(s.serveReturns)
+	}
+}
+
 func (s *states) serveReturns() {
 	for name, ok := s.returns.next(); ok; name, ok = s.returns.next() {
-		if support.Sleep(support.Between(s.Random, returnSpread, returnSpread*time.Duration(s.directory.Live()+1)), s.Closing) {
+		spread := returnSpread + time.Duration(min(s.size.Load(), int64(s.maxBytes)))*time.Second/returnRate
+		if support.Sleep(support.Between(s.Random, returnSpread, spread*time.Duration(s.directory.Live()+1)), s.Closing) {
 			s.catchUp(name, false)
 		}
 	}

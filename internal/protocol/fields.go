@@ -24,9 +24,9 @@ const (
 	// WholeList, as [Verdict], says that so many rows are missing that the whole
 	// lists should be exchanged.
 	WholeList = 1
-	// Stranger, as the [Verdict] on a Compare without rows, says that the receiver
-	// has a cluster in which it does not know the sender.
-	Stranger = 2
+	// Welcome, as the [Verdict] on a Compare without rows, says that the receiver
+	// knows the sender, or has no cluster.
+	Welcome = 2
 	// Responding, as [FetchStage], says that this Fetch is the response to
 	// another one, and needs none itself.
 	Responding = 1

@@ -76,9 +76,9 @@ func (s *Status) checkLocal(ctx context.Context, thorough bool) (facts localFact
 		}
 	})
 	checks.Go(func() {
-		if bytes, limit := n.OversizedState(ctx, thorough); bytes > 0 {
+		if err := n.OversizedState(ctx, thorough); err != nil {
 			state = []Finding{{
-				Kind: "STATE", Text: fmt.Sprintf("the state of %s has %d bytes and is not sent, so no new node gets ready; Limits.PayloadBytes is %d", name, bytes, limit),
+				Kind: "STATE", Text: name + " cannot exchange states: " + oneLine(err),
 				Next: "make the state of the StateDelegate smaller, or increase Limits.PayloadBytes on all members",
 			}}
 		}

@@ -122,7 +122,7 @@ func TestOversizedStateIsExplained(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if got := slices.ContainsFunc(r.Findings, func(f Finding) bool { return f.Kind == "STATE" }); got != want {
+			if got := slices.ContainsFunc(r.Findings, func(f Finding) bool { return f.Kind == "STATE" && f.Members[0] == "node-0" }); got != want {
 				t.Errorf("with %d bytes the findings are %v", size.Load(), r.Findings)
 			}
 			size.Store(1)

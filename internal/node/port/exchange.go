@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/envelope"
 	"github.com/swim-go/swim/internal/node/cause"
 	"github.com/swim-go/swim/internal/node/support"
 	"github.com/swim-go/swim/internal/protocol"
@@ -132,6 +133,14 @@ func clone(m *wire.Message) *wire.Message {
 func (p *Port) exchange(ctx context.Context, dialTime time.Duration, to string, m *wire.Message, accepted *acceptance, use func(*Inbound) error) error {
 	ctx, cancel := context.WithTimeout(ctx, p.cfg.StreamTimeout)
 	defer cancel()
+	err := p.exchangeOnce(ctx, dialTime, to, m, accepted, use, false)
+	if cause.Of(err) == envelope.ErrSkew && envelope.KeepsOldTime(p.layers.sealer, false) { // the clock here may have been corrected
+		err = p.exchangeOnce(ctx, dialTime, to, m, accepted, use, true)
+	}
+	return err
+}
+
+func (p *Port) exchangeOnce(ctx context.Context, dialTime time.Duration, to string, m *wire.Message, accepted *acceptance, use func(*Inbound) error, wallClock bool) error {
 	message, err := p.encodeFrame(ctx, m)
 	if err != nil {
 		return err
@@ -156,6 +165,9 @@ func (p *Port) exchange(ctx context.Context, dialTime time.Duration, to string, 
 		if message, err = p.encodeFrame(ctx, unvouched(m)); err != nil {
 			return err
 		}
+	}
+	if wallClock {
+		envelope.KeepsOldTime(p.layers.sealer, true)
 	}
 	err = p.writeFrame(conn, message)
 	// A peer that is too busy closes the stream before it has read all, but

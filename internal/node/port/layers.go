@@ -28,6 +28,7 @@ type Layers struct {
 	// Connecting reports whether packets to an address wait for a connection.
 	// It may be nil.
 	Connecting func(to string) bool
+	sealer     envelope.Sealer
 	// RenewSeal gives the Sealer a new state. It may be nil.
 	RenewSeal func()
 	// onRejection registers a function for rejected credentials. It may be nil.
@@ -66,6 +67,7 @@ type (
 func ReadLayers(t Transport, sealer envelope.Sealer, cluster string) *Layers {
 	l := &Layers{
 		Transport: t,
+		sealer:    sealer,
 		Envelope:  envelope.New(cluster, sealer),
 		prompt:    (sealer == nil || isPrompt(sealer)) && isPrompt(t),
 		readPacket: func(p []byte) (n int, from, identity string, err error) {

@@ -61,15 +61,15 @@ type contacted struct {
 type contact struct {
 	*Joiner
 	enough   int  // the number of seeds that have to accept this node
-	first    bool // a caller waits for the result, so a later attempt comes too late
+	decides  bool // the node takes itself for the first one if all seeds lead to it
 	added    int  // the number of seeds so far; only add uses it
 	accepted atomic.Int64
 
 	silent, responsive chan struct{} // one slot for each seed that is contacted
 }
 
-func (j *Joiner) newContact(enough int, first bool) *contact {
-	return &contact{Joiner: j, enough: enough, first: first, silent: make(chan struct{}, crowd), responsive: make(chan struct{}, maxResponsive)}
+func (j *Joiner) newContact(enough int, decides bool) *contact {
+	return &contact{Joiner: j, enough: enough, decides: decides, silent: make(chan struct{}, crowd), responsive: make(chan struct{}, maxResponsive)}
 }
 
 // add exchanges member lists with seeds until enough seeds have accepted this

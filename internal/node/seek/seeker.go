@@ -131,7 +131,8 @@ func (s *Seeker) findCluster(quiet bool) bool {
 	if len(found)+len(problems) == 0 {
 		s.only.Store(true)
 	}
-	accepted, own, failed := s.contact(ctx, alternate(found, s.remembered(ctx, found), maxSeedAddrs))
+	remembered := s.remembered(ctx, found, func(seed) bool { return false })
+	accepted, own, failed := s.contact(ctx, alternate(found, remembered, maxSeedAddrs), !s.OnlySelf())
 	s.only.Store(len(found)+len(problems) == own)
 	var rejected error
 	if accepted == 0 {
@@ -166,9 +167,9 @@ func (s *Seeker) lookAround() {
 		}
 	}
 	present := func(f seed) bool { return addrs[f.addr] || names[f.member] }
-	absent := slices.DeleteFunc(s.remembered(ctx, found), present)
+	absent := s.remembered(ctx, found, present)
 	found = slices.DeleteFunc(found, present)
-	_, _, failed := s.contact(ctx, append(found[:min(len(found), core.EnoughSeeds)], s.likely(ctx, absent)...))
+	_, _, failed := s.contact(ctx, append(found[:min(len(found), core.EnoughSeeds)], s.likely(ctx, absent)...), false)
 	if problems = append(problems, failed...); len(problems) > 0 && s.Log.Debugs() {
 		s.Log.Debug("seeds without a live member", "error", errors.Join(problems...))
 	}
@@ -197,10 +198,10 @@ func (s *Seeker) likely(ctx context.Context, absent []seed) (likely []seed) {
 // contact exchanges member lists with the seeds until enough of them have
 // accepted this node. It returns their number, and that of the user's seeds that
 // are this node. Seeds that it had no time for come first in the next round.
-func (s *Seeker) contact(ctx context.Context, seeds []seed) (accepted, own int, problems []error) {
+func (s *Seeker) contact(ctx context.Context, seeds []seed, decides bool) (accepted, own int, problems []error) {
 	slices.SortStableFunc(seeds, func(a, b seed) int { return s.waited[b.addr] - s.waited[a.addr] })
 	waited := make(map[string]int)
-	results := s.newContact(core.EnoughSeeds, !s.Tried()).add(ctx, seeds)
+	results := s.newContact(core.EnoughSeeds, decides).add(ctx, seeds)
 	for range seeds {
 		switch r := <-results; {
 		case r.err == nil, errors.Is(r.err, cause.ErrNotMerged): // Ready waits for the state
@@ -248,12 +249,14 @@ func (s *Seeker) lookUp(ctx context.Context) ([]seed, []error) {
 	return found, problems
 }
 
-// remembered returns the addresses in the snapshot that are not among the given
-// seeds, in random order.
-func (s *Seeker) remembered(ctx context.Context, given []seed) []seed {
+// remembered returns the addresses in the snapshot that are neither among the given
+// seeds nor present, in random order.
+func (s *Seeker) remembered(ctx context.Context, given []seed, present func(seed) bool) []seed {
 	names := make(map[string]string)
 	for _, m := range slices.Backward(s.snapshot.Members()) { // live members are first, and win
-		names[m.Addr] = cmp.Or(m.Name, m.Addr)
+		if !present(seed{addr: m.Addr, member: m.Name}) {
+			names[m.Addr] = cmp.Or(m.Name, m.Addr)
+		}
 	}
 	for _, g := range given {
 		delete(names, g.addr)

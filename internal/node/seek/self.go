@@ -70,7 +70,7 @@ func (c *contact) joinOther(ctx context.Context, s seed, dialTime time.Duration)
 		case c.isOwnPort(s.addr):
 			c.foundSelf.Store(true)
 			return err
-		case !c.first || try == balancerTries:
+		case !c.decides || try == balancerTries:
 			return err
 		}
 	}

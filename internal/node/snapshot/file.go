@@ -37,7 +37,8 @@ type Member struct {
 	Name  string `json:"name"`
 	Addr  string `json:"addr"`
 	Epoch uint64 `json:"epoch"`
-	Left  bool   `json:"left,omitempty"`
+	// Former is set if it has left, or the cluster has gone on without it.
+	Former bool `json:"former,omitempty"`
 }
 
 const (

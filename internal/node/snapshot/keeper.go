@@ -210,6 +210,7 @@ func (s *Keeper) present() Past {
 	members = append(members, someOf(gone, maxMembers-len(members))...)
 	for _, m := range s.last.Members {
 		if !listed[m.Name] && len(members) < most {
+			m.Former = m.Former || len(live) > 0
 			members = append(members, m)
 		}
 	}

@@ -89,24 +89,28 @@ func TestStartFromSnapshotsOfARelease(t *testing.T) {
 	})
 }
 
-// A member leaves, and runs again with its name and address, but without its
-// snapshot. It is taken back unless it belongs to another cluster by now.
-func TestDepartedMemberWithoutItsSnapshot(t *testing.T) {
-	for _, test := range []struct{ company, want string }{{"", "a b c"}, {"x", "a b"}} {
-		t.Run("with "+test.company, func(t *testing.T) {
+// A member leaves or is killed, and is forgotten. It runs again with its name and
+// address, but without its snapshot, and is taken back unless it has another cluster.
+func TestFormerMemberWithoutItsSnapshot(t *testing.T) {
+	for _, test := range []struct {
+		leaves, company bool
+		want            string
+	}{{true, false, "a b c"}, {false, false, "a b c"}, {true, true, "a b"}, {false, true, "a b"}} {
+		t.Run(fmt.Sprint(test), func(t *testing.T) {
 			keeping(t, func(k *keeper) {
+				k.configure = func(c *swim.Config) { c.Timing.ForgetAfter = time.Minute }
 				nodes := k.form("a", "b", "c")
-				k.stop(nodes[2])
-				k.pass(time.Minute)
+				if test.leaves {
+					k.stop(nodes[2])
+				}
+				_ = nodes[2].Close()
+				k.pass(2 * time.Minute)
 				if err := os.Remove(k.path("c")); err != nil {
 					k.Fatal(err)
 				}
-				k.Isolate("c")
-				c := k.start("c")
-				if test.company != "" {
-					k.start("x")
-					k.Heal()
-					k.join(c, "x")
+				k.Partition([]string{"a", "b"}, []string{"c"})
+				if c := k.start("c"); test.company {
+					k.join(k.start("x"), c.Local().Addr)
 				}
 				k.Heal()
 				k.pass(2 * time.Minute)

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"log/slog"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -61,20 +62,37 @@ func TestJoinAfterClocksAreCorrected(t *testing.T) {
 	}
 }
 
-// The members agree on the corrected time by themselves, so they also reach one that
-// restarts without seeds.
+// The member that restarts has no seeds, so the others have to try the new time.
 func TestRestartWithoutSeedsAfterClocksAreCorrected(t *testing.T) {
+	for _, size := range []int{2, 4} {
+		bubble(t, func(t *testing.T, n network) {
+			h, sealed := aheadBy(2*time.Hour), sealedWith(security.GenerateKey())
+			a := n.startOn(h, "a", sealed)
+			for i := range size - 1 {
+				n.startOn(h, fmt.Sprint("n", i), sealed, seeded("a"))
+			}
+			n.pass(time.Minute)
+			h.Ahead.Store(0)
+			n.pass(10 * time.Minute)
+			n.stop(a)
+			if took := n.waitLive(n.start("a", sealed), size); took > time.Minute {
+				t.Errorf("back after %v", took)
+			}
+		})
+	}
+}
+
+// Two clocks are set back by mistake. Both nodes keep the time that a new one has.
+func TestWrongClocksDoNotConfirmEachOther(t *testing.T) {
 	bubble(t, func(t *testing.T, n network) {
-		h, sealed := aheadBy(2*time.Hour), sealedWith(security.GenerateKey())
-		a := n.startOn(h, "a", sealed)
+		h, sealed := aheadBy(0), sealedWith(security.GenerateKey())
+		n.start("a", sealed)
 		n.startOn(h, "b", sealed, seeded("a"))
 		n.startOn(h, "c", sealed, seeded("a"))
 		n.pass(time.Minute)
-		h.Ahead.Store(0)
-		_ = a.Close()
-		if took := n.waitLive(n.start("a", sealed), 3); took > time.Minute {
-			t.Errorf("back after %v", took)
-		}
+		h.Ahead.Store(int64(-time.Hour))
+		n.pass(10 * time.Minute)
+		n.join(n.start("new", sealed), "b")
 	})
 }
 
@@ -104,7 +122,7 @@ func TestRollback(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			bubble(t, func(t *testing.T, n network) {
 				var endpoint atomic.Value
-				var messages, broadcasts atomic.Int64
+				var messages, broadcasts, missed atomic.Int64
 				endpoint.Store("running")
 				for _, name := range []string{"a", "b", "c"} {
 					n.start(name, seal, seeded("a"), func(c *swim.Config) {
@@ -112,6 +130,7 @@ func TestRollback(t *testing.T) {
 						c.Delegate = swim.DelegateFuncs{
 							Message:   func(swim.Member, []byte) { messages.Add(1) },
 							Broadcast: func(swim.Member, string, []byte) { broadcasts.Add(1) },
+							Missed:    func(_ swim.Member, count int) { missed.Add(int64(count)) },
 						}
 					})
 				}
@@ -134,15 +153,32 @@ func TestRollback(t *testing.T) {
 						t.Errorf("%d of 50 messages and %d of 150 broadcasts have arrived", messages.Load(), broadcasts.Load())
 					}
 				}
-				running, saved := boot("running"), boot("saved")
+				running, first, second := boot("running"), boot("first"), boot("second")
 				work(running)
-				n.Isolate("running")
-				_ = running.Close()
-				n.pass(10 * time.Second)
-				endpoint.Store("saved")
-				if work(saved); saved.Local().Epoch != running.Local().Epoch+1 {
-					t.Errorf("its epoch is %d, and was %d", saved.Local().Epoch, running.Local().Epoch)
+				revert := func(from, to string, before, after *swim.Node, use func(*swim.Node)) {
+					n.Isolate(from)
+					_ = before.Close()
+					n.pass(10 * time.Second)
+					endpoint.Store(to)
+					heard := record(after, t.Context(), "vm")
+					if use(after); after.Local().Epoch <= before.Local().Epoch {
+						t.Errorf("its epoch is %d, and was %d", after.Local().Epoch, before.Local().Epoch)
+					}
+					if got := slices.Compact(heard.kinds()); !slices.Equal(got, []swim.EventKind{swim.EventJoined, swim.EventDeclaredFailed}) {
+						t.Errorf("its events about itself are %v", got)
+					}
 				}
+				revert("running", "first", running, first, work)
+				// This time it broadcasts before it has heard from any member.
+				revert("first", "second", first, second, func(vm *swim.Node) {
+					if err := vm.Broadcast(t.Context(), "jobs", nil); err != nil {
+						t.Fatal(err)
+					}
+					n.join(vm, "a")
+					if n.pass(10 * time.Second); missed.Load() != 3 {
+						t.Errorf("three members are told of %d missed broadcasts", missed.Load())
+					}
+				})
 			})
 		})
 	}
@@ -198,6 +234,34 @@ func TestNodeMovesToAReachedAddress(t *testing.T) {
 					}
 				}
 			})
+		})
+	}
+}
+
+// The announced address is not reached for a while. When that ends, the node may be
+// trying another one, and must not take the next ping for its success.
+func TestNodeStaysWhenItsAddressReturns(t *testing.T) {
+	testenv.Long(t)
+	for outage := 12 * time.Second; outage < 24*time.Second; outage += 300 * time.Millisecond {
+		bubble(t, func(t *testing.T, n network) {
+			var target atomic.Value
+			target.Store("c")
+			for _, name := range []string{"a", "b"} {
+				n.start(name, seeded("a"), func(c *swim.Config) {
+					c.Transport = routed{c.Transport.(*transport.Memory), func(to string) string { return strings.Replace(to, "wrong-c", target.Load().(string), 1) }}
+				})
+			}
+			h := &host.Host{Addrs: func() []string { return []string{"bridge-1", "bridge-2", "bridge-3"} }}
+			c := n.startOn(h, "c", seeded("a"), func(c *swim.Config) { c.Transport = misaddressed{c.Transport.(*transport.Memory)} })
+			n.pass(10 * time.Second)
+			target.Store("nowhere")
+			n.pass(outage)
+			target.Store("c")
+			for range 10 {
+				if n.pass(500 * time.Millisecond); c.Local().Addr != "wrong-c" {
+					t.Fatalf("after an outage of %v it announces %s", outage, c.Local().Addr)
+				}
+			}
 		})
 	}
 }

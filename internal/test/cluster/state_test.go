@@ -439,3 +439,17 @@ func TestStateReachesANodeThatIsFound(t *testing.T) {
 		}
 	})
 }
+
+// Only the state of the seed is too large, so the joining node takes another one.
+func TestJoinPassesOverAnOversizedState(t *testing.T) {
+	bubble(t, func(t *testing.T, n network) {
+		limit := func(c *swim.Config) { c.Limits.PayloadBytes = 1000 }
+		large, w := newWords(), newWords()
+		n.start("a", with(large), limit)
+		n.join(n.start("b", with(newWords("apple")), limit), "a")
+		large.add(strings.Repeat("x", 1001))
+		if n.join(n.start("c", with(w), limit), "a"); w.String() != "apple" {
+			t.Errorf("it has %q", w)
+		}
+	})
+}

@@ -28,7 +28,7 @@ var arrows = map[string][]string{
 	"internal/compress":        {"std", "+github.com/klauspost/compress"},
 	"selector":                 {"math/rand/v2", "slices", "math/bits", "wire"},
 	"disseminator":             {"std", "wire"},
-	"security":                 {"std", "", "wire", "internal/protocol", "internal/atomicfile", "internal/secret", "internal/textfile", "internal/envelope", "internal/host", "+golang.org/x/crypto"},
+	"security":                 {"std", "", "wire", "internal/protocol", "internal/atomicfile", "internal/secret", "internal/textfile", "internal/envelope", "internal/host", "internal/unwrap", "+golang.org/x/crypto"},
 	"ring":                     {"std", ""},
 	"query":                    {"std", "", "internal/protocol", "tags"},
 	"tags":                     {"std"},

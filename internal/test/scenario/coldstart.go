@@ -82,7 +82,7 @@ func (g *generator) stepClocks(end time.Duration) {
 	switch choice := g.IntN(4); {
 	case choice == 0:
 	case choice == 1 && (!g.sealed || g.discover || g.snapshots):
-		if g.sealed { // a node that keeps the old time cannot reach a new one, which has to call
+		if g.sealed { // without streams, a node that keeps the old time does not reach a new one
 			g.steps = slices.DeleteFunc(g.steps, func(s step) bool { return s.kind == wipe })
 		}
 		wrong := g.upTo(end)

@@ -57,10 +57,7 @@ func (p *process) readSnapshot() []byte {
 }
 
 // remembered is a member in a snapshot.
-type remembered struct {
-	Name, Addr string
-	Left       bool
-}
+type remembered struct{ Name, Addr string }
 
 func (p *process) remembers() []remembered {
 	var past struct{ Members []remembered }
@@ -69,12 +66,13 @@ func (p *process) remembers() []remembered {
 	return past.Members
 }
 
-// sought returns the running processes that the snapshot of p leads it to.
+// sought returns the running processes that the snapshot of p leads it to, and that know p.
 func (r *run) sought(p *process) (found []*process) {
 	past := p.remembers()
 	for _, q := range r.living() {
-		i := slices.IndexFunc(past, func(m remembered) bool { return m.Name == q.name && m.Addr == q.socket.host.addr })
-		if i >= 0 && (!past[i].Left || slices.ContainsFunc(q.remembers(), func(m remembered) bool { return m.Name == p.name })) {
+		has := slices.ContainsFunc(past, func(m remembered) bool { return m.Name == q.name && m.Addr == q.socket.host.addr })
+		_, lists := q.node.Member(p.name)
+		if has && (lists || slices.ContainsFunc(q.remembers(), func(m remembered) bool { return m.Name == p.name })) {
 			found = append(found, q)
 		}
 	}

@@ -105,3 +105,21 @@ func TestMarksAgreeAfterANewEpoch(t *testing.T) {
 		}
 	}
 }
+
+// After a rollback, members may have taken the last broadcasts for repetitions. The
+// new epoch leaves a gap of their number.
+func TestGapAfterARollback(t *testing.T) {
+	b := newBench(t)
+	b.meet("b")
+	for _, channel := range []string{"chat", protocol.QuestionChannel, "chat"} {
+		b.broadcast(channel, "", []byte("lost"))
+	}
+	b.until(b.now + time.Second)
+	b.members.self.Epoch = 6
+	b.m.RolledBack(b.now)
+	b.broadcast("chat", "", []byte("next"))
+	got := passed(b.until(b.now + time.Second))[addr("b")]
+	if len(got) == 0 || got[0].Epoch != 6 || got[0].Seq != 3 {
+		t.Errorf("sent %+v, want number 3 of epoch 6", got)
+	}
+}

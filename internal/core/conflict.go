@@ -150,7 +150,7 @@ func (r *refutation) noteAck(msg *wire.Message) {
 }
 
 // ackEpoch returns the epoch in which this node responds to a ping, or false if
-// it must not: a relay would take any ack for one of the successor.
+// it must not: a relay of an earlier version takes any ack for one of the successor.
 func (r *refutation) ackEpoch() (uint64, bool) {
 	if !r.yields() {
 		return r.table.epoch(), true

@@ -164,6 +164,9 @@ func (m *Machine) show(ref wire.Ref, s wire.State, reason protocol.Reason) {
 	before := m.table.view(ref)
 	m.table.setPrivate(ref, s)
 	if after := m.table.view(ref); after.State != before.State {
+		if after.State == wire.Suspect && s == 0 { // it has answered, but its row says so
+			reason = protocol.Accused
+		}
 		m.out.event(Event{Kind: Changed, Before: before, After: after, Reason: reason, By: m.cfg.Name, Private: true})
 		m.messages.noteChange(ref, &before, &after)
 		m.reviewDismissal(ref)

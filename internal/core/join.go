@@ -213,13 +213,15 @@ func (a *antiEntropy) failJoin(from Path, seq uint32, result Event) {
 	}
 }
 
-// receiveOwn processes a request of this node that has come back to it. The node
-// sends some over streams by itself, and tells by the sender of their response.
+// receiveOwn processes a message of this node that has come back to it, as a join does
+// if a seed is this node. The node sends some requests over streams by itself, and
+// tells by the sender of their response.
 func (a *antiEntropy) receiveOwn(from Path, msg *wire.Message) {
-	if msg.Kind == protocol.Sync || msg.Kind == protocol.Compare {
-		a.failJoin(from, msg.Seq, Event{Kind: Looped})
+	if msg.Kind != protocol.Sync && msg.Kind != protocol.Compare && msg.Kind != protocol.Visit {
+		a.stats.MessagesReflected++
+		return
 	}
-	if from.Stream && (msg.Kind == protocol.Compare || msg.Kind == protocol.Visit) {
+	if a.failJoin(from, msg.Seq, Event{Kind: Looped}); from.Stream && msg.Kind != protocol.Sync {
 		a.out.newResponse(from, protocol.SyncReply).Seq = msg.Seq
 	}
 }

@@ -61,6 +61,9 @@ func (r *refutation) acceptTrial(msg *wire.Message) bool {
 	}
 	r.out.event(Event{Kind: Moved, By: r.move.by, Text: addr})
 	r.setAddr(addr)
-	r.told.wrong = true // gossip may not reach the sender, whose address can be wrong too
+	// Gossip may not reach that member, whose address can be wrong too.
+	defer r.out.setLimit(r.out.limit)
+	r.out.setLimit(replyLimit{})
+	r.out.addUpdate(r.out.newPacket(r.move.via, protocol.Gossip), r.claim())
 	return true
 }

@@ -38,6 +38,7 @@ type reach struct {
 	proven    bool          // a message has arrived there
 	provenAt  time.Duration // the last time
 	witness   string        // the member that sent it
+	checkedAt time.Duration // of the last checkUnpinged
 	unreached bool
 	check     addressCheck
 	// A packet has arrived lately, so until packetsUntil checks need no streams.
@@ -49,7 +50,7 @@ type addressCheck struct {
 	seq      uint32 // of all its requests, 0 if there is no check
 	to       string // "" requests each ping from a random member
 	trial    string // the address to check in place of the announced one; see move.go
-	joined   bool   // this node has joined through to
+	sure     bool   // to is known to lead to a member
 	most     int    // the maximum number of requests
 	sent     int
 	last     string // the address that got the last request
@@ -72,6 +73,9 @@ const (
 	// the announced address proves that it is reached. Each member gets about
 	// one ping in each period.
 	provenPeriods = 1
+	// unpingedPeriods is the number of periods without one that is unusual, for
+	// each of the first few members.
+	unpingedPeriods = 3
 	// packetPeriods is the number of periods after a packet in which checks
 	// need no streams.
 	packetPeriods = 2
@@ -114,9 +118,9 @@ func (r *refutation) checkAddress(to string) bool {
 		return false
 	}
 	// A check through a member that announces a wrong address too gets no response.
-	if c := &r.reach.check; c.seq == 0 || !c.joined && c.nacks == 0 && c.trial == "" {
+	if c := &r.reach.check; c.seq == 0 || !c.sure && c.nacks == 0 && c.trial == "" {
 		r.startCheck(to, checkTries)
-		c.joined = true
+		c.sure = true
 	}
 	return true
 }
@@ -134,6 +138,25 @@ func (r *refutation) checkAfter(from Path, msg *wire.Message) {
 		to = r.table.addr(ref)
 	}
 	r.startCheck(to, checkTries)
+}
+
+// checkInReturn checks an address that was never reached through a member that checks
+// its own. That one may announce a wrong address, but its packet shows a way to it.
+func (r *refutation) checkInReturn(from Path, msg *wire.Message) {
+	if ref, ok := r.table.findPeer(msg.Sender.Name); ok && !from.Stream && from.Addr != r.table.addr(ref) && !r.reach.proven && !r.reach.unreached {
+		r.checkAddress(from.Addr)
+	}
+}
+
+// checkUnpinged checks the address if members respond, but have stopped pinging. An
+// accusation may not come: a member without a relay makes none, and a response to an
+// unknown source may have no space for it.
+func (r *refutation) checkUnpinged(to string) {
+	quiet, periods := r.now-max(r.reach.provenAt, r.reach.checkedAt), unpingedPeriods*time.Duration(min(max(r.table.peers(), 1), 4))
+	if r.reach.proven && !r.reach.unreached && !r.WholeLists && quiet > periods*r.ProbeInterval {
+		r.reach.checkedAt = r.now
+		r.checkAddress(to)
+	}
 }
 
 func (r *refutation) startCheck(to string, tries int) {
@@ -273,6 +296,9 @@ func (r *refutation) noteMessage(from Path, msg *wire.Message) {
 	r.announceWithheld()
 	if !from.Stream {
 		r.reach.packetsUntil = r.now + packetPeriods*r.ProbeInterval
+	}
+	if msg.Kind == protocol.Ack && !from.Stream {
+		r.checkUnpinged(from.Addr)
 	}
 	if !isAddressed(msg) || r.acceptTrial(msg) { // a late ping may have been for another address, so that is checked again
 		return

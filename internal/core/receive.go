@@ -22,7 +22,6 @@ func (m *Machine) accept(from Path, msg *wire.Message) bool {
 	}
 	if msg.Sender.Name == m.cfg.Name {
 		if msg.Sender.Epoch == m.table.epoch() {
-			m.stats.MessagesReflected++
 			m.antiEntropy.receiveOwn(from, msg)
 		} else {
 			m.receiveFromNamesake(from, msg)

@@ -79,7 +79,7 @@ func (n *Node) unready(now time.Duration, stateless bool) error {
 		return fmt.Errorf("isolated: no packets from other members for %v", silence.Round(time.Second))
 	case alive < want && m.Len() <= 1 && counts[Failed]+counts[Left] > 0:
 		return errLastOne
-	case alive < want && m.Len() <= 1 && n.seeker != nil:
+	case alive < want && m.Len() <= 1 && n.seeker != nil && !n.seeker.OnlySelf():
 		return errAlone
 	case alive < want:
 		return fmt.Errorf("%d of at least %d members are alive", alive, want)

@@ -22,20 +22,19 @@ import (
 
 // Recognize returns nil if a member of the snapshot runs at a remembered address.
 // Any of them will do: the pods of a cluster may restart with each other's
-// addresses. But a name may have moved to another cluster too. So if the member is a
-// former one, or this node has company already, that member has to welcome it.
+// addresses. But a former member may have taken its name to another cluster, so it
+// has to welcome this node.
 func (n seeking) Recognize(ctx context.Context, addr, member string, dialTime time.Duration) error {
 	if member == "" {
 		return nil
 	}
-	alone := n.directory.Live() <= 1
-	a := answer{by: member, welcome: alone}
+	a := answer{by: member, welcome: n.directory.Live() <= 1}
 	if n.cfg.rules.namelessResponses { // but only its target responds to a ping
 		_, a.err = n.port.Ask(ctx, dialTime, addr, &wire.Message{Kind: protocol.Ping, Sender: n.directory.Sender(), Target: member})
 	} else {
 		a = n.askName(ctx, addr, dialTime)
 	}
-	if a.err == nil && !slices.ContainsFunc(n.snapshot.Members(), func(m snapshot.Member) bool { return m.Name == a.by && (a.welcome || alone && !m.Former || n.directory.LivesAt(addr)) }) {
+	if a.err == nil && !slices.ContainsFunc(n.snapshot.Members(), func(m snapshot.Member) bool { return m.Name == a.by && (a.welcome || !m.Former) }) {
 		return fmt.Errorf("%w, %q; add it to the seeds if it is of this one", cause.ErrReused, a.by)
 	}
 	return a.err

@@ -9,7 +9,6 @@ import (
 	"fmt"
 	"slices"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/swim-go/swim/internal/core"
@@ -45,8 +44,6 @@ type Joiner struct {
 	// NeedsStream reports that a join in packets is impossible, as it is with
 	// Config.Merge.
 	NeedsStream bool
-
-	foundSelf atomic.Bool // at another address of this host, which shows the same as BindsAll
 }
 
 // Join contacts the seeds, and returns when one of them has accepted this node.

@@ -74,6 +74,9 @@ func (j *Joiner) explainSeed(s seed, err error) error {
 	if s.addr != s.text {
 		name += " (" + s.addr + ")"
 	}
+	if s.member != "" {
+		name += fmt.Sprintf(" (%q in the snapshot)", s.member)
+	}
 	if _, explained := errors.AsType[*guest.Mismatch](err); explained || errors.Is(err, cause.ErrNotMerged) {
 		return seedError{fmt.Errorf("seed %s: %w", name, err), answered}
 	}
@@ -95,6 +98,8 @@ func (j *Joiner) remedy(s seed, err error) (text string, rank int) {
 		traffic = "that connections of the same Transport reach its port"
 	}
 	switch {
+	case s.member != "" && cause.PortClosed(err):
+		return "start that member, or delete the snapshot if all are gone for good", down
 	case netaddr.IsLoopback(bound) && isIPPort(s.addr) && !netaddr.IsLoopback(s.addr):
 		return fmt.Sprintf("this node listens on %s, which other hosts cannot reach; set Config.Bind, or the address of its Transport, for example to %q", bound, ":7946"), misled
 	case errors.Is(err, errNoResponseYet):

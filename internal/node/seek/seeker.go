@@ -132,6 +132,10 @@ func (s *Seeker) findCluster(quiet bool) bool {
 		s.only.Store(true)
 	}
 	remembered := s.remembered(ctx, found, func(seed) bool { return false })
+	lives := func(f seed) bool { return s.Directory.LivesAt(f.addr) }
+	if i := slices.IndexFunc(remembered, lives); i >= 0 && s.Node.Situation() == core.Connected { // one of them is enough
+		remembered = append(remembered[:i+1], slices.DeleteFunc(remembered[i+1:], lives)...)
+	}
 	accepted, own, failed := s.contact(ctx, alternate(found, remembered, maxSeedAddrs), !s.OnlySelf())
 	s.only.Store(len(found)+len(problems) == own)
 	var rejected error

@@ -15,14 +15,13 @@ import (
 // a seed is none: the node neither waits for it nor reports it. Its address may
 // tell that, and otherwise the attempt to join it does.
 
-// balancerTries is the number of times that a seed on another host has to lead to
-// this node. A load balancer also leads to others, if there are any.
+// balancerTries is the number of times that a seed has to lead to this
+// node. A load balancer also leads to others, if there are any.
 const balancerTries = 16
 
 // isOwn reports whether addr is known to lead to this node.
 func (j *Joiner) isOwn(addr string) bool {
-	return addr == j.Directory.Local().Addr || addr == j.Layers.Transport.Addr() ||
-		(j.BindsAll || j.foundSelf.Load()) && j.isOwnPort(addr)
+	return addr == j.Directory.Local().Addr || addr == j.Layers.Transport.Addr() || j.BindsAll && j.isOwnPort(addr)
 }
 
 // isOwnPort reports whether addr is the port of this node at any address of its
@@ -62,15 +61,10 @@ func (c *contact) joinOther(ctx context.Context, s seed, dialTime time.Duration)
 		if err == nil {
 			err = c.Node.Join(ctx, s.addr, dialTime)
 		}
-		switch _, undialed := errors.AsType[cause.DialError](err); {
-		case undialed && c.isAlias(s):
+		if _, undialed := errors.AsType[cause.DialError](err); undialed && c.isAlias(s) {
 			return cause.ErrSelf
-		case !errors.Is(err, cause.ErrSelf):
-			return err
-		case c.isOwnPort(s.addr):
-			c.foundSelf.Store(true)
-			return err
-		case !c.decides || try == balancerTries:
+		}
+		if !errors.Is(err, cause.ErrSelf) || !c.decides || try == balancerTries {
 			return err
 		}
 	}

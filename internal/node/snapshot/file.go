@@ -37,7 +37,7 @@ type Member struct {
 	Name  string `json:"name"`
 	Addr  string `json:"addr"`
 	Epoch uint64 `json:"epoch"`
-	// Former is set if it has left, or the cluster has gone on without it.
+	// Former is set if it has left, or has failed while others lived on.
 	Former bool `json:"former,omitempty"`
 }
 

@@ -191,26 +191,32 @@ func (s *Keeper) write() error {
 // present returns the content of the next snapshot: the live members, those that
 // have failed or left, and then those that the node has forgotten. These stay
 // until others take their places: however slowly a cluster is shut down, the last
-// node still knows them all.
+// node still knows them all. There is room for as many as are live, so that a new
+// member during a start displaces none.
 func (s *Keeper) present() Past {
 	self := s.directory.Local()
 	var live, gone []Member
-	listed, most := make(map[string]bool), len(s.last.Members)
+	listed, former := make(map[string]bool), make(map[string]bool)
+	for _, m := range s.last.Members {
+		former[m.Name] = m.Former
+	}
+	company := s.directory.Live() > 1
 	for _, m := range s.directory.List() {
 		listed[m.Name] = true
-		switch kept := (Member{m.Name, m.Addr, m.Epoch, m.State == wire.Left}); {
+		switch kept := (Member{Name: m.Name, Addr: m.Addr, Epoch: m.Epoch}); {
 		case m.Name == self.Name || !utf8.ValidString(m.Addr): // the file cannot hold it
 		case m.State == wire.Alive || m.State == wire.Suspect:
 			live = append(live, kept)
 		case !s.directory.Dismissed(m.Name):
+			kept.Former = m.State == wire.Left || company || former[m.Name]
 			gone = append(gone, kept)
 		}
 	}
 	members := someOf(live, maxMembers)
 	members = append(members, someOf(gone, maxMembers-len(members))...)
+	most := min(max(len(s.last.Members), 2*len(live)), maxMembers)
 	for _, m := range s.last.Members {
 		if !listed[m.Name] && len(members) < most {
-			m.Former = m.Former || len(live) > 0
 			members = append(members, m)
 		}
 	}

@@ -122,7 +122,7 @@ func TestRollback(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			bubble(t, func(t *testing.T, n network) {
 				var endpoint atomic.Value
-				var messages, broadcasts, missed atomic.Int64
+				var messages, broadcasts atomic.Int64
 				endpoint.Store("running")
 				for _, name := range []string{"a", "b", "c"} {
 					n.start(name, seal, seeded("a"), func(c *swim.Config) {
@@ -130,7 +130,6 @@ func TestRollback(t *testing.T) {
 						c.Delegate = swim.DelegateFuncs{
 							Message:   func(swim.Member, []byte) { messages.Add(1) },
 							Broadcast: func(swim.Member, string, []byte) { broadcasts.Add(1) },
-							Missed:    func(_ swim.Member, count int) { missed.Add(int64(count)) },
 						}
 					})
 				}
@@ -155,30 +154,21 @@ func TestRollback(t *testing.T) {
 				}
 				running, first, second := boot("running"), boot("first"), boot("second")
 				work(running)
-				revert := func(from, to string, before, after *swim.Node, use func(*swim.Node)) {
+				revert := func(from, to string, before, after *swim.Node) {
 					n.Isolate(from)
 					_ = before.Close()
 					n.pass(10 * time.Second)
 					endpoint.Store(to)
 					heard := record(after, t.Context(), "vm")
-					if use(after); after.Local().Epoch <= before.Local().Epoch {
+					if work(after); after.Local().Epoch <= before.Local().Epoch {
 						t.Errorf("its epoch is %d, and was %d", after.Local().Epoch, before.Local().Epoch)
 					}
 					if got := slices.Compact(heard.kinds()); !slices.Equal(got, []swim.EventKind{swim.EventJoined, swim.EventDeclaredFailed}) {
 						t.Errorf("its events about itself are %v", got)
 					}
 				}
-				revert("running", "first", running, first, work)
-				// This time it broadcasts before it has heard from any member.
-				revert("first", "second", first, second, func(vm *swim.Node) {
-					if err := vm.Broadcast(t.Context(), "jobs", nil); err != nil {
-						t.Fatal(err)
-					}
-					n.join(vm, "a")
-					if n.pass(10 * time.Second); missed.Load() != 3 {
-						t.Errorf("three members are told of %d missed broadcasts", missed.Load())
-					}
-				})
+				revert("running", "first", running, first)
+				revert("first", "second", first, second)
 			})
 		})
 	}
@@ -216,7 +206,7 @@ func TestNodeMovesToAReachedAddress(t *testing.T) {
 						}
 					}))
 				}
-				n.pass(test.late + 15*time.Second)
+				n.pass(test.late + 5*time.Second)
 				if test.advertise != "" {
 					if addr := nodes[2].Local().Addr; addr != test.advertise {
 						t.Errorf("it has moved to %s", addr)

@@ -143,17 +143,22 @@ func TestSnapshotOutlivesTheCluster(t *testing.T) {
 		if liveNames(a) != "a b" {
 			k.Errorf("it sees %s", liveNames(a))
 		}
+		f := k.start("f")
+		k.join(f, "a")
+		k.pass(time.Minute)
+		k.stop(f)
+		k.pass(time.Minute)
 		e := k.start("e")
 		k.join(e, "a")
-		if k.pass(time.Minute); k.remembers("a") != "b e c" {
-			k.Errorf("after e has joined it keeps %q", k.remembers("a"))
+		if k.pass(time.Minute); k.remembers("a") != "b e c f" {
+			k.Errorf("after f and e have joined it keeps %q", k.remembers("a"))
 		}
 		_ = e.Close()
 		k.waitState(a, "e", swim.Failed)
 		if err := a.Dismiss(k.Context(), "e"); err != nil {
 			k.Fatal(err)
 		}
-		if k.pass(time.Minute); k.remembers("a") != "b c" {
+		if k.pass(time.Minute); k.remembers("a") != "b c f" {
 			k.Errorf("after e was dismissed it keeps %q", k.remembers("a"))
 		}
 	})

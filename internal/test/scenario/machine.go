@@ -57,7 +57,10 @@ func (p *process) readSnapshot() []byte {
 }
 
 // remembered is a member in a snapshot.
-type remembered struct{ Name, Addr string }
+type remembered struct {
+	Name, Addr string
+	Former     bool
+}
 
 func (p *process) remembers() []remembered {
 	var past struct{ Members []remembered }
@@ -66,13 +69,13 @@ func (p *process) remembers() []remembered {
 	return past.Members
 }
 
-// sought returns the running processes that the snapshot of p leads it to, and that know p.
+// sought returns the running processes that the snapshot of p leads it to.
 func (r *run) sought(p *process) (found []*process) {
 	past := p.remembers()
 	for _, q := range r.living() {
-		has := slices.ContainsFunc(past, func(m remembered) bool { return m.Name == q.name && m.Addr == q.socket.host.addr })
+		i := slices.IndexFunc(past, func(m remembered) bool { return m.Name == q.name && m.Addr == q.socket.host.addr })
 		_, lists := q.node.Member(p.name)
-		if has && (lists || slices.ContainsFunc(q.remembers(), func(m remembered) bool { return m.Name == p.name })) {
+		if i >= 0 && (!past[i].Former || lists || slices.ContainsFunc(q.remembers(), func(m remembered) bool { return m.Name == p.name })) {
 			found = append(found, q)
 		}
 	}

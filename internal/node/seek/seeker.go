@@ -79,8 +79,8 @@ func (s *Seeker) Seek(interval time.Duration) {
 	}
 }
 
-// Tried reports whether the seeds were contacted once.
-func (s *Seeker) Tried() bool { return s.tried.Load() }
+// Tried reports whether the seeds and the members in the snapshot were contacted once.
+func (s *Seeker) Tried() bool { return s.tried.Load() || s.OnlySelf() && s.Elapsed() > silentDialTime }
 
 // OnlySelf reports whether there is no seed but this node. The members in the
 // snapshot do not count: they may be gone for good, or wait for this one.
@@ -128,16 +128,23 @@ func (s *Seeker) findCluster(quiet bool) bool {
 	ctx, cancel := context.WithTimeout(s.Context, core.SeedTimeout)
 	defer cancel()
 	found, problems := s.lookUp(ctx)
-	if len(found)+len(problems) == 0 {
+	// The first node does not wait until the streams to vanished members have failed.
+	others := len(found) + len(problems)
+	if others == 0 {
 		s.only.Store(true)
+	}
+	own := func() {
+		if others--; others == 0 {
+			s.only.Store(true)
+		}
 	}
 	remembered := s.remembered(ctx, found, func(seed) bool { return false })
 	lives := func(f seed) bool { return s.Directory.LivesAt(f.addr) }
 	if i := slices.IndexFunc(remembered, lives); i >= 0 && s.Node.Situation() == core.Connected { // one of them is enough
 		remembered = append(remembered[:i+1], slices.DeleteFunc(remembered[i+1:], lives)...)
 	}
-	accepted, own, failed := s.contact(ctx, alternate(found, remembered, maxSeedAddrs), !s.OnlySelf())
-	s.only.Store(len(found)+len(problems) == own)
+	accepted, failed := s.contact(ctx, alternate(found, remembered, maxSeedAddrs), !s.OnlySelf(), own)
+	s.only.Store(others == 0)
 	var rejected error
 	if accepted == 0 {
 		rejected = summarize(slices.Concat(problems, failed))
@@ -173,7 +180,7 @@ func (s *Seeker) lookAround() {
 	present := func(f seed) bool { return addrs[f.addr] || names[f.member] }
 	absent := s.remembered(ctx, found, present)
 	found = slices.DeleteFunc(found, present)
-	_, _, failed := s.contact(ctx, append(found[:min(len(found), core.EnoughSeeds)], s.likely(ctx, absent)...), false)
+	_, failed := s.contact(ctx, append(found[:min(len(found), core.EnoughSeeds)], s.likely(ctx, absent)...), false, func() {})
 	if problems = append(problems, failed...); len(problems) > 0 && s.Log.Debugs() {
 		s.Log.Debug("seeds without a live member", "error", errors.Join(problems...))
 	}
@@ -200,9 +207,9 @@ func (s *Seeker) likely(ctx context.Context, absent []seed) (likely []seed) {
 }
 
 // contact exchanges member lists with the seeds until enough of them have
-// accepted this node. It returns their number, and that of the user's seeds that
-// are this node. Seeds that it had no time for come first in the next round.
-func (s *Seeker) contact(ctx context.Context, seeds []seed, decides bool) (accepted, own int, problems []error) {
+// accepted this node. It returns their number, and calls own for each of the user's
+// seeds that is this node. Seeds that it had no time for come first in the next round.
+func (s *Seeker) contact(ctx context.Context, seeds []seed, decides bool, own func()) (accepted int, problems []error) {
 	slices.SortStableFunc(seeds, func(a, b seed) int { return s.waited[b.addr] - s.waited[a.addr] })
 	waited := make(map[string]int)
 	results := s.newContact(core.EnoughSeeds, decides).add(ctx, seeds)
@@ -212,7 +219,7 @@ func (s *Seeker) contact(ctx context.Context, seeds []seed, decides bool) (accep
 			accepted++
 		case errors.Is(r.err, cause.ErrSelf):
 			if r.seed.member == "" {
-				own++
+				own()
 			}
 		case errors.Is(r.err, errLate):
 			waited[r.seed.addr] = s.waited[r.seed.addr] + 1
@@ -224,7 +231,7 @@ func (s *Seeker) contact(ctx context.Context, seeds []seed, decides bool) (accep
 	c := s.Counters
 	c.SeedsAsked.Add(uint64(accepted + len(problems)))
 	c.SeedsSilent.Add(uint64(len(problems)))
-	return accepted, own, problems
+	return accepted, problems
 }
 
 // lookUp returns the addresses of all seeds except our own, in random order. It

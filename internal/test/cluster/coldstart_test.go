@@ -140,12 +140,13 @@ func TestScaleToZeroAndBack(t *testing.T) {
 					c.Name, c.Snapshot = name, k.path(name)
 					c.Discover = func(context.Context) ([]string, error) { return service.Load().([]string), nil }
 				}))
-				if err := k.ready(pods[i], time.Second); err != nil {
+				if err := k.ready(pods[i], 3*time.Second); err != nil {
 					k.Fatalf("start %d of %s: %v", round+1, name, err)
 				}
 			}
 			for _, pod := range slices.Backward(pods) {
 				k.stop(pod)
+				k.Isolate(pod.Local().Addr)
 			}
 		}
 	})

@@ -45,7 +45,7 @@ func TestOrderlyShutdownAndStart(t *testing.T) {
 		for _, order := range []string{"abcdef", "fedcba", "afbecd"} {
 			t.Run(fmt.Sprint(order, " every ", gap), func(t *testing.T) {
 				if gap > 0 && order != "abcdef" {
-					testenv.Long(t)
+					testenv.Exhaustive(t)
 				}
 				keeping(t, func(k *keeper) {
 					k.configure = func(c *swim.Config) { c.Timing.ForgetAfter = 2 * time.Minute }

@@ -73,8 +73,8 @@ const (
 	// the announced address proves that it is reached. Each member gets about
 	// one ping in each period.
 	provenPeriods = 1
-	// unpingedPeriods is the number of periods without one that is unusual, for
-	// each of the first few members.
+	// unpingedPeriods is the number of periods without such a message that is unusual
+	// in a pair. Up to four times as many pass among more members.
 	unpingedPeriods = 3
 	// packetPeriods is the number of periods after a packet in which checks
 	// need no streams.

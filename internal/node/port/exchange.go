@@ -140,7 +140,10 @@ func (p *Port) exchange(ctx context.Context, dialTime time.Duration, to string, 
 	return err
 }
 
-func (p *Port) exchangeOnce(ctx context.Context, dialTime time.Duration, to string, m *wire.Message, accepted *acceptance, use func(*Inbound) error, wallClock bool) error {
+// exchangeOnce is one attempt. With wallClock, the message has the time of that clock.
+func (p *Port) exchangeOnce(ctx context.Context, dialTime time.Duration, to string, m *wire.Message, accepted *acceptance,
+	use func(*Inbound) error, wallClock bool,
+) error {
 	message, err := p.encodeFrame(ctx, m)
 	if err != nil {
 		return err

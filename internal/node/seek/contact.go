@@ -61,7 +61,7 @@ type contacted struct {
 type contact struct {
 	*Joiner
 	enough   int  // the number of seeds that have to accept this node
-	decides  bool // the node takes itself for the first one if all seeds lead to it
+	decides  bool // the node takes itself for the first one if all seeds lead to it, so it makes sure
 	added    int  // the number of seeds so far; only add uses it
 	accepted atomic.Int64
 

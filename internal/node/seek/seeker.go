@@ -208,7 +208,8 @@ func (s *Seeker) likely(ctx context.Context, absent []seed) (likely []seed) {
 
 // contact exchanges member lists with the seeds until enough of them have
 // accepted this node. It returns their number, and calls own for each of the user's
-// seeds that is this node. Seeds that it had no time for come first in the next round.
+// seeds that is this node; see contact.decides. Seeds that it had no time for come first
+// in the next round.
 func (s *Seeker) contact(ctx context.Context, seeds []seed, decides bool, own func()) (accepted int, problems []error) {
 	slices.SortStableFunc(seeds, func(a, b seed) int { return s.waited[b.addr] - s.waited[a.addr] })
 	waited := make(map[string]int)

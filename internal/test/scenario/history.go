@@ -56,6 +56,7 @@ type record struct {
 	life    span      // until it crashed or began to leave
 	pauses  []span
 	slow    []span
+	wrong   span   // in which it announced a wrong address
 	delayed []span // in which Stats.Delayed may have been true, or it was unfit
 
 	events    []event // from Node.Events, without delay

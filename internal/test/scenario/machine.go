@@ -88,7 +88,9 @@ func (r *run) isUnfit(p *process) bool {
 	local := p.node.Local()
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	p.noteEpoch(local.Epoch)
+	if p.noteEpoch(local.Epoch); local.Addr != p.socket.host.addr {
+		p.wrong = span{p.life.from, r.now() + samplePeriod}
+	}
 	return local.Addr != p.socket.host.addr ||
 		slices.ContainsFunc(r.processes[:p.id], func(q *record) bool { return q.name == p.name && q.epoch >= p.epoch })
 }

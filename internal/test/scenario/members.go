@@ -195,8 +195,9 @@ func goneIsDropped(h *history) string {
 				if !p.runs(from, t) || overlaps(p.pauses, from, t) {
 					continue
 				}
-				if limit == h.goneLimit && !slices.ContainsFunc(h.processes, func(q *record) bool { return q != p && sides.same(p, q) && p.knew(q, from) }) {
-					continue // it has no relay
+				relays := func(q *record) bool { return q != p && sides.same(p, q) && p.knew(q, from) && !q.wrong.has(from) }
+				if limit == h.goneLimit && !slices.ContainsFunc(h.processes, relays) {
+					continue
 				}
 				for _, q := range h.processes {
 					if sides.same(p, q) {

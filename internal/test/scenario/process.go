@@ -55,7 +55,7 @@ func (r *run) start(at int, s *step) *process {
 	if pl.name == "" {
 		pl.name = fmt.Sprint("n", at)
 	} else if how == startRenamed || how == startNew {
-		pl.name += "r"
+		pl.name, pl.disk = pl.name+"r", nil
 	}
 	if pl.host == nil || how == startMoved || how == startNew {
 		pl.host = r.net.newHost(at)

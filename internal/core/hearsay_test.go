@@ -79,3 +79,18 @@ func TestHearsayLeavesTheLastCallItsTime(t *testing.T) {
 	b.until(b.now + 10*time.Millisecond)
 	b.want("b", wire.Suspect, 0)
 }
+
+// A member has left by hearsay, and the others follow. The last node is alone
+// before that suspicion ends, and reports no failure.
+func TestHearsayDepartureInSolitude(t *testing.T) {
+	b := newBench(t, func(c *core.Config) { c.Identified, c.SuspicionMult = true, 100 })
+	tell := func(by string, u wire.Update) {
+		b.receiveFrom(core.Path{Addr: addr(by), Identity: by}, by, wire.Message{Kind: protocol.Gossip, Updates: []wire.Update{u}})
+	}
+	tell("b", claim("b", 0, wire.Alive, ""))
+	tell("c", claim("c", 0, wire.Alive, ""))
+	tell("c", claim("b", 1, wire.Left, ""))
+	tell("c", claim("c", 1, wire.Left, ""))
+	b.until(time.Minute)
+	b.want("b", wire.Left, 1)
+}

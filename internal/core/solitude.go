@@ -46,7 +46,9 @@ func (m *Machine) startSolitude() {
 	}
 	m.solitude.alone, m.solitude.since = true, m.now
 	for ref := range m.table.refs() {
-		if m.table.peer(ref) {
+		if s := m.suspicions.of(ref); s != nil && s.departed { // it was said to have left, and has not denied that
+			m.markFailed(s)
+		} else if m.table.peer(ref) {
 			m.show(ref, wire.Failed, reason)
 		}
 	}

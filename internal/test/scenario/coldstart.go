@@ -28,12 +28,14 @@ func (g *generator) coldStart() plan {
 		at = g.startAll(max(at+pick(g, 1, 1, 1, time.Duration(-1))*g.between(10*time.Millisecond, 20*time.Second), 0))
 		at += g.between(time.Second, 20*time.Second)
 	}
-	g.stepClocks(at)
+	together := g.stepClocks(at)
 	for range g.IntN(3) {
 		g.fault()
 	}
 	g.calls()
-	g.drawLayers()
+	if g.drawLayers(); g.sealed && together && g.layers["timing"] == "fast" { // a sealer takes a second to follow
+		g.layers = g.layers.with("timing", "")
+	}
 	return g.sorted()
 }
 
@@ -76,8 +78,8 @@ func (g *generator) gap() time.Duration {
 }
 
 // stepClocks lets clocks step before a time. Sealed nodes need clocks that agree, so
-// there they step by little, or all together.
-func (g *generator) stepClocks(end time.Duration) {
+// there they step by little, or all together, which it reports.
+func (g *generator) stepClocks(end time.Duration) (together bool) {
 	const hours = 2 * 3600
 	switch choice := g.IntN(4); {
 	case choice == 0:
@@ -88,6 +90,7 @@ func (g *generator) stepClocks(end time.Duration) {
 		wrong := g.upTo(end)
 		g.add(step{at: wrong, kind: clock, a: sequence(g.places), n: pick(g, hours, hours, -hours)})
 		g.add(step{at: wrong + g.upTo(end), kind: clock, a: sequence(g.places)})
+		return true
 	default:
 		for range 1 + g.IntN(3) {
 			s := step{at: g.upTo(end), kind: clock, a: g.few(), n: pick(g, -50, -50, -5, 50)}
@@ -97,6 +100,7 @@ func (g *generator) stepClocks(end time.Duration) {
 			g.add(s)
 		}
 	}
+	return false
 }
 
 // coldStartUnites is the first part of views-agree, for processes that have only

@@ -148,12 +148,12 @@ func (r *refutation) checkInReturn(from Path, msg *wire.Message) {
 	}
 }
 
-// checkUnpinged checks the address if members respond, but have stopped pinging. An
+// checkUnpinged checks the address if members respond, but do not ping. An
 // accusation may not come: a member without a relay makes none, and a response to an
 // unknown source may have no space for it.
 func (r *refutation) checkUnpinged(to string) {
-	quiet, periods := r.now-max(r.reach.provenAt, r.reach.checkedAt), unpingedPeriods*time.Duration(min(max(r.table.peers(), 1), 4))
-	if r.reach.proven && !r.reach.unreached && !r.WholeLists && quiet > periods*r.ProbeInterval {
+	quiet, periods := r.now-max(r.reach.provenAt, r.reach.checkedAt, r.born), unpingedPeriods*time.Duration(min(max(r.table.peers(), 1), 4))
+	if !r.reach.unreached && !r.WholeLists && quiet > periods*r.ProbeInterval {
 		r.reach.checkedAt = r.now
 		r.checkAddress(to)
 	}

@@ -4,7 +4,7 @@ go 1.26.0
 
 require (
 	github.com/prometheus/client_golang v1.25.0
-	github.com/swim-go/swim v0.0.0-20261229050853-f6f2ad06cc05
+	github.com/swim-go/swim v0.0.0-20261229061500-428f681c11af
 )
 
 require (

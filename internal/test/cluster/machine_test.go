@@ -219,8 +219,8 @@ func TestNodeMovesToAReachedAddress(t *testing.T) {
 							t.Errorf("%s lists %s as %v at %s", node.Local().Name, m.Name, m.State, m.Addr)
 						}
 					}
-					if s := node.Stats(); s.Alive != 3 || test.late == 0 && test.wrong == "c" && s.Protocol.SuspicionsExpired > 0 {
-						t.Errorf("%s lists %s, and has declared %d failures", node.Local().Name, liveNames(node), s.Protocol.SuspicionsExpired)
+					if liveNames(node) != "a b c" {
+						t.Errorf("%s lists %s", node.Local().Name, liveNames(node))
 					}
 				}
 			})

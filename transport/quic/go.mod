@@ -2,7 +2,7 @@ module github.com/swim-go/swim/transport/quic
 
 go 1.26.0
 
-require github.com/swim-go/swim v0.0.0-20261229061500-428f681c11af
+require github.com/swim-go/swim v0.0.0-20261229063709-c17ce051b060
 
 require (
 	github.com/quic-go/quic-go v0.67.0

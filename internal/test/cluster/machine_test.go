@@ -280,6 +280,9 @@ func TestAllAnnounceOneAddress(t *testing.T) {
 					}
 				}
 			}
+			if !strings.Contains(logs[0].String(), "another member announces the address of this node") {
+				t.Errorf("the seed does not name the other members:\n%s", logs[0].String())
+			}
 		})
 	}
 }

@@ -4,7 +4,7 @@ go 1.26.0
 
 require (
 	github.com/prometheus/client_golang v1.25.0
-	github.com/swim-go/swim v0.0.0-20261229063709-c17ce051b060
+	github.com/swim-go/swim v0.0.0-20261229064744-b18daa2566d0
 )
 
 require (

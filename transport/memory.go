@@ -1,6 +1,7 @@
 package transport
 
 import (
+	"container/list"
 	"fmt"
 	"math/rand/v2"
 	"strconv"
@@ -41,7 +42,7 @@ type MemoryNetwork struct {
 	faults    faultTable
 	flight    flight
 	pipes     map[*pipe]struct{} // of streams that are open on either side
-	changed   sync.Cond          // DialStream waits for it
+	dials     list.List          // the *sync.Cond of each DialStream that waits
 	free      [][]byte           // buffers of bufferBytes
 	stats     MemoryStats
 }
@@ -65,7 +66,6 @@ func (n *MemoryNetwork) init(seed uint64) {
 	n.rng = rand.New(rand.NewPCG(seed, seed))
 	n.endpoints = make(map[string]*Memory)
 	n.pipes = make(map[*pipe]struct{})
-	n.changed.L = &n.mu
 }
 
 // Listen returns an endpoint with the given address, or with a free one if addr
@@ -92,7 +92,7 @@ func (n *MemoryNetwork) Listen(addr string) (*Memory, error) {
 	m.dialed.L = &n.mu
 	m.resumed.L = &n.mu
 	n.endpoints[addr] = m
-	n.changed.Broadcast()
+	n.wakeDials()
 	return m, nil
 }
 
@@ -182,6 +182,6 @@ func (m *Memory) Close() error {
 	m.backlog = nil
 	m.received.Broadcast()
 	m.dialed.Broadcast()
-	n.changed.Broadcast()
+	n.wakeDials()
 	return nil
 }

@@ -195,7 +195,5 @@ func (n *MemoryNetwork) change(apply func(*faultTable)) {
 	for p := range n.pipes {
 		p.moved.Broadcast()
 	}
-	if n.changed.L != nil { // it is nil before the first Listen
-		n.changed.Broadcast()
-	}
+	n.wakeDials()
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"net"
+	"sync"
 	"syscall"
 	"time"
 
@@ -20,16 +21,18 @@ import (
 // m is closed.
 func (m *Memory) DialStream(ctx context.Context, to string) (net.Conn, error) {
 	n := m.net
+	changed := sync.NewCond(&n.mu) // its own, since thousands may wait at a cut
 	defer context.AfterFunc(ctx, func() {
 		n.mu.Lock()
 		defer n.mu.Unlock()
-		n.changed.Broadcast()
+		changed.Signal()
 	})()
 	n.mu.Lock()
 	defer n.mu.Unlock()
+	defer n.dials.Remove(n.dials.PushBack(changed))
 
 	var answered time.Time // the end of the handshake; zero before it begins
-	for ; ; n.changed.Wait() {
+	for ; ; changed.Wait() {
 		switch m.awake(); {
 		case m.closed:
 			return nil, errClosed
@@ -45,7 +48,7 @@ func (m *Memory) DialStream(ctx context.Context, to string) (net.Conn, error) {
 			trip := there.delay(n.rng) + back.delay(n.rng)
 			answered = time.Now().Add(trip)
 			if trip > 0 {
-				n.due(answered, arrival{wake: &n.changed})
+				n.due(answered, arrival{wake: changed})
 			}
 		}
 		if time.Now().Before(answered) {
@@ -64,6 +67,13 @@ func (m *Memory) DialStream(ctx context.Context, to string) (net.Conn, error) {
 	}
 }
 
+// wakeDials lets each waiting DialStream look at the network again.
+func (n *MemoryNetwork) wakeDials() {
+	for e := n.dials.Front(); e != nil; e = e.Next() {
+		e.Value.(*sync.Cond).Signal()
+	}
+}
+
 // AcceptStream waits for the next incoming stream. All errors wrap
 // [net.ErrClosed].
 func (m *Memory) AcceptStream() (net.Conn, error) {
@@ -76,7 +86,7 @@ func (m *Memory) AcceptStream() (net.Conn, error) {
 		return nil, errClosed
 	}
 	if len(m.backlog) == memoryBacklog { // DialStream may wait for room
-		m.net.changed.Broadcast()
+		m.net.wakeDials()
 	}
 	c := m.backlog[0]
 	m.backlog = append(m.backlog[:0], m.backlog[1:]...)

@@ -7,9 +7,15 @@
 //	go run ./scale            128 nodes, in about two minutes
 //	go run ./scale -quick     32 nodes, in about ten seconds
 //	go run ./scale -largest   the largest cluster without a false suspicion, in up to ten minutes
-//	go run ./scale -simulator the cost of a node in the simulator, in about a minute
-//	go run ./scale -simulator -nodes 20000
-//	                          the same in larger clusters; needs 16 GB of memory
+//
+// With -run it prints the table "Large clusters" of docs/performance.md, which
+// gives the method. Those clusters run in virtual time:
+//
+//	go run ./scale -run memberlist,swim,simulated,storm
+//	                          all columns, in about an hour; needs 12 GB of memory
+//	go run ./scale -run memberlist,swim -nodes 100
+//	                          only clusters of up to 100 nodes, in about three minutes
+//	go run ./scale -simulator the same as -run simulated -nodes 2000
 package main
 
 import (
@@ -18,8 +24,11 @@ import (
 	"errors"
 	"flag"
 	"fmt"
+	"os"
 	"os/signal"
+	"runtime/debug"
 	"syscall"
+	"testing"
 	"time"
 
 	"github.com/swim-go/swim"
@@ -31,23 +40,24 @@ import (
 
 func main() {
 	var f flags
-	flag.IntVar(&f.nodes, "nodes", 0, "`number` of nodes, the maximum with -largest and -simulator; by default 128, 2048 and 2000, or with -quick 32, 64 and 500")
-	flag.DurationVar(&f.idle, "idle", 0, "time for which nodes are idle; by default 2m, 20s with -largest, and less with -quick; with -simulator until each has compared its list once")
+	flag.IntVar(&f.nodes, "nodes", 0, "`number` of nodes, the maximum with -largest, -simulator and -run; by default 128, 2048, 2000 and 5000, or with -quick 32, 64, 100 and 100")
+	flag.DurationVar(&f.idle, "idle", 0, "time for which nodes are idle; by default 2m, 20s with -largest, 1m with -simulator and -run, and less with -quick")
 	flag.StringVar(&f.transport, "transport", "", "`network`, udp or memory; by default udp, and both with -largest")
 	flag.BoolVar(&f.largest, "largest", false, "search for the largest cluster without a false suspicion")
 	flag.BoolVar(&f.simulator, "simulator", false, "measure the cost of a node in the simulator")
 	flag.DurationVar(&f.limit, "limit", 0, "maximum time of -largest for each network; by default 5m, or 30s with -quick")
-	o := report.Parse()
+	o := report.Parse(experiments...)
+	f.table = flag.Lookup("run").Value.String() != ""
 	if err := f.run(report.Context(), o); err != nil {
 		report.Exit(err)
 	}
 }
 
 type flags struct {
-	nodes              int
-	idle, limit        time.Duration
-	transport          string
-	largest, simulator bool
+	nodes                     int
+	idle, limit               time.Duration
+	transport                 string
+	largest, simulator, table bool
 }
 
 // run runs the mode that the flags choose.
@@ -59,15 +69,21 @@ func (f *flags) run(ctx context.Context, o *report.Options) error {
 	case f.transport != "udp" && f.transport != "memory":
 		return fmt.Errorf("-transport: unknown transport %q; use udp or memory", f.transport)
 	}
-	if f.largest && f.simulator {
-		return errors.New("-largest and -simulator exclude each other; run the command twice")
+	if f.largest && (f.simulator || f.table) {
+		return errors.New("-largest and -simulator or -run exclude each other; run the command twice")
 	}
 	r := report.New(o)
 	defer r.Progress.Stop()
 	switch {
-	case f.simulator:
-		signal.Reset(syscall.SIGINT, syscall.SIGTERM) // there is nothing to clean up
-		simulate(r, o, cmp.Or(f.nodes, pick(o.Quick, 500, 2000)), f.idle)
+	case f.simulator || f.table:
+		most := cmp.Or(f.nodes, pick(o.Quick, fewNodes, pick(f.table, mostNodes, 2000)))
+		if most < leastNodes {
+			return fmt.Errorf("-nodes %d: too few to lose a tenth; use at least %d", most, leastNodes)
+		}
+		wants := func(experiment string) bool {
+			return f.table && o.Wants(experiment) || f.simulator && experiment == ofSimulator
+		}
+		printTable(r, o, columns(wants, most), cmp.Or(f.idle, pick(o.Quick, 20*time.Second, time.Minute)))
 		return nil
 	case f.largest:
 		limit := cmp.Or(f.limit, pick(o.Quick, 30*time.Second, 5*time.Minute))
@@ -84,6 +100,31 @@ func (f *flags) run(ctx context.Context, o *report.Options) error {
 	}
 	return measure(ctx, r, names[0], network(names[0], o.Seed), cmp.Or(f.nodes, pick(o.Quick, 32, 128)), cmp.Or(f.idle, pick(o.Quick, 10*time.Second, 2*time.Minute)))
 }
+
+// printTable measures columns, prints them, and ends the command. Virtual time
+// needs a testing.T, which testing.Main provides.
+func printTable(r *report.Report, o *report.Options, all []column, idle time.Duration) {
+	signal.Reset(syscall.SIGINT, syscall.SIGTERM) // there is nothing to clean up
+	debug.SetMemoryLimit(memoryLimit)
+	measure := func(t *testing.T) {
+		var rows []report.Row
+		for c := range progress.Parts(r.Progress, all, column.takes) {
+			r.Title("%s, %d nodes", c.experiment, c.nodes)
+			measured := c.measure(t, o, idle, func(event string) { r.Progress.Now("%s, %d nodes, after: %s", c.experiment, c.nodes, event) })
+			for _, row := range measured {
+				r.Add(row)
+			}
+			rows = append(rows, measured...)
+		}
+		r.Title("time until all agree, bytes, peak rate and false failures; when idle, traffic and heap\n\n%s", markdown(rows))
+		r.Progress.Stop()
+		os.Exit(0) // before the word PASS
+	}
+	testing.Main(func(string, string) (bool, error) { return true, nil }, []testing.InternalTest{{Name: "table", F: measure}}, nil, nil)
+}
+
+// memoryLimit makes the garbage collector run more often near that size.
+const memoryLimit = 12 << 30
 
 func pick[T any](first bool, a, b T) T {
 	if first {
@@ -104,7 +145,7 @@ func network(transportName string, seed uint64) peer.Listen {
 // patience is the limit of each wait, after which the run fails.
 const patience = time.Minute
 
-// measure is the run without -largest and -simulator: one cluster, and all
+// measure is the run without -largest, -simulator and -run: one cluster, and all
 // kinds of changes.
 func measure(ctx context.Context, r *report.Report, transportName string, listen peer.Listen, nodes int, quiet time.Duration) error {
 	r.Title("%d nodes in one process, %s, defaults of LAN", nodes, transportName)

@@ -3,8 +3,6 @@ package main
 import (
 	"bytes"
 	"encoding/json"
-	"fmt"
-	"os"
 	"strings"
 	"testing"
 	"time"
@@ -71,51 +69,6 @@ func TestLadderEndsAtItsLimit(t *testing.T) {
 	rows := climbed(t, ladder{least: 8, most: 16, idle: time.Minute, limit: 90 * time.Second}, transport.Faults{})
 	if got := rows["largest, memory: nodes without a false suspicion"]; got != 8 {
 		t.Errorf("largest %v, want 8, for which there is time: %v", got, rows)
-	}
-}
-
-func TestSimulatorForms(t *testing.T) {
-	var lines bytes.Buffer
-	simulateOne(report.To(&lines, &report.Options{JSON: true}), 1, 16, 5*time.Second)
-	for _, want := range []string{`"a host vanishes, known to all"`, `"metric":"suspicions","value":0`} {
-		if !strings.Contains(lines.String(), want) {
-			t.Errorf("no %s in %s", want, &lines)
-		}
-	}
-}
-
-func TestLargeClustersKnowEachOtherFromTheStart(t *testing.T) {
-	if s := newSimulation(1); !form(s, 50, false) || s.Now() != 0 {
-		t.Errorf("they know each other after %v", s.Now())
-	}
-}
-
-func TestForgettingKeepsListsShort(t *testing.T) {
-	const nodes = 10
-	for forget, most := range map[time.Duration][2]int{time.Hour: {40, 43}, 10 * time.Minute: {nodes, 22}} {
-		if listed := deploy(1, nodes, 31*time.Minute, 10*time.Minute, forget); listed < most[0] || listed > most[1] {
-			t.Errorf("after three deployments a node lists %d members, want %v with ForgetAfter=%v", listed, most, forget)
-		}
-	}
-}
-
-func TestListCosts(t *testing.T) {
-	const n = 1000
-	if l := measureList(n); l.bytes < 20*n || l.bytes > 60*n || l.joined <= 0 {
-		t.Errorf("a list of %d members: %+v", n, l)
-	}
-}
-
-// The calculation uses the defaults that the documentation of Limits says.
-func TestLimitsAreTheDefaults(t *testing.T) {
-	source, err := os.ReadFile("../../config.go")
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, want := range []string{fmt.Sprintf("Default %d.", limitMembers), fmt.Sprintf("Default %d MiB.", limitStreamBytes>>20)} {
-		if !bytes.Contains(source, []byte(want)) {
-			t.Errorf("config.go does not say %q", want)
-		}
 	}
 }
 

@@ -17,25 +17,24 @@ func (b *inbox) empty() bool { return len(b.loads) == 0 }
 // the socket buffer: a stream waits at its sender.
 func (s *Sim) wait(n *Node, l *load) {
 	if l.stream == nil {
-		size := l.size(s)
-		if n.inbox.bytes+size > s.SocketBytes {
+		if n.inbox.bytes+l.bytes > s.SocketBytes {
 			s.recycle(l)
 			return
 		}
-		n.inbox.bytes += size
+		n.inbox.bytes += l.bytes
 	}
 	n.inbox.loads = append(n.inbox.loads, l)
 	s.planDrain(n)
 }
 
-func (b *inbox) take(s *Sim) *load {
+func (b *inbox) take() *load {
 	l := b.loads[0]
 	b.loads[0] = nil
 	if b.loads = b.loads[1:]; len(b.loads) == 0 {
 		b.loads = nil
 	}
 	if l.stream == nil {
-		b.bytes -= l.size(s)
+		b.bytes -= l.bytes
 	}
 	return l
 }
@@ -66,7 +65,7 @@ func (s *Sim) drain(n *Node) {
 			s.planDrain(n)
 			return
 		}
-		s.receive(n.inbox.take(s))
+		s.receive(n.inbox.take())
 		if n.inbox.ahead == 0 {
 			continue
 		}

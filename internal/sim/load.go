@@ -9,6 +9,7 @@ import (
 type load struct {
 	number   int32  // index in Sim.loads
 	data     []byte // replaces msg with Sim.Bytes
+	bytes    int    // the length of the message
 	from, to *Node
 	stream   *stream // nil for a packet
 	life     int     // of the receiver when a stream was used
@@ -31,7 +32,7 @@ func (s *Sim) newLoad(from, to *Node) *load {
 		l = &load{number: int32(len(s.loads))}
 		s.loads = append(s.loads, l)
 	}
-	l.from, l.to, l.stream, l.result, l.held = from, to, nil, noResult, false
+	l.from, l.to, l.stream, l.result, l.held, l.bytes = from, to, nil, noResult, false, 0
 	l.path = core.Path{Addr: from.Addr}
 	if from.identified {
 		l.path.Identity = from.Name
@@ -54,8 +55,8 @@ func (s *Sim) recycle(l *load) {
 // pack copies a message that was just encoded into a load. A large table is moved
 // instead: the Machine would free it, and copies would dominate the cost of a large
 // cluster.
-func (s *Sim) pack(l *load, m *wire.Message) {
-	if s.Bytes {
+func (s *Sim) pack(l *load, m *wire.Message, bytes int) {
+	if l.bytes = bytes; s.Bytes {
 		l.data = append(l.data[:0], s.buffer...)
 		return
 	}
@@ -82,20 +83,22 @@ func (s *Sim) unpack(l *load) {
 // hand delivers a load if its receiver still runs.
 func (s *Sim) hand(l *load) {
 	n := l.to
-	switch {
-	case !n.up || l.stream != nil && l.result == noResult && !l.reached():
+	if !n.up || l.stream != nil && l.result == noResult && !l.reached() {
 		s.recycle(l)
-	case n.stall != running || !n.inbox.empty() || s.now < n.inbox.busy:
-		s.wait(n, l)
-	default:
-		s.receive(l)
+		return
 	}
+	if s.awaitTurn(n); n.stall != running || !n.inbox.empty() || s.now < n.inbox.busy {
+		s.wait(n, l)
+		return
+	}
+	s.receive(l)
 }
 
 // receive gives a load to the Machine of its receiver.
 func (s *Sim) receive(l *load) {
 	n := l.to
 	s.serving, s.backlog = l.stream, l.held
+	n.Host.work(s.now, l.bytes, l.stream != nil)
 	if l.result != noResult {
 		s.tell(n, l)
 	} else {
@@ -109,14 +112,6 @@ func (s *Sim) receive(l *load) {
 		l.data[i] = 0xff
 	}
 	s.recycle(l)
-}
-
-// size returns the length of a load in a packet.
-func (l *load) size(s *Sim) int {
-	if s.Bytes {
-		return len(l.data)
-	}
-	return s.codec.Size(&l.msg)
 }
 
 // encode returns the length of a message. With Bytes it leaves the encoding in

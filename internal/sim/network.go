@@ -112,27 +112,36 @@ func (s *Sim) send(from *Node, p *core.Packet) {
 	s.forward(from, p)
 }
 
+// outgoing is a message that leaves its host.
+type outgoing struct {
+	*core.Packet
+	bytes int
+	delay time.Duration // by the processor and the link
+}
+
 // forward puts a packet on the network.
 func (s *Sim) forward(from *Node, p *core.Packet) {
 	if s.OnPacket != nil {
 		s.OnPacket(from, p)
 	}
 	to := s.byAddr[p.To]
-	from.Sent.add(p, s.encode(p.Msg))
-	switch {
+	out := outgoing{Packet: p, bytes: s.encode(p.Msg)}
+	from.Sent.add(p, out.bytes)
+	var sent bool
+	switch out.delay, sent = from.Host.send(s.now, out.bytes, p.Stream && s.Net.Streams); {
 	case p.Stream && s.Net.Streams:
-		s.sendStream(from, to, p)
+		s.sendStream(from, to, out)
 		return
-	case to == nil || !s.Net.passes(s.rng, from, to) || drops(s.Net.DropsPackets, from, to):
+	case !sent || to == nil || !s.Net.passes(s.rng, from, to) || drops(s.Net.DropsPackets, from, to):
 		return
 	}
-	copies, delay := 1, s.Net.delay(s.rng)
+	copies, delay := 1, out.delay+s.Net.delay(s.rng)
 	if hits(s.rng, s.Net.Duplicate) {
 		copies = 2
 	}
 	for range copies {
 		l := s.newLoad(from, to)
-		s.pack(l, p.Msg)
+		s.pack(l, p.Msg, out.bytes)
 		if !s.clogged(l) {
 			s.due.push(s.now+delay, deliver, l.number)
 		}

@@ -17,6 +17,8 @@ type Node struct {
 	M       *core.Machine
 	// B has the broadcasts of the node, or is nil; see Sim.Broadcasts.
 	B *broadcast.Machine
+	// Host, if set after the first start, limits the work and the traffic of the node.
+	Host *Host
 	// Sent and Received count since the first start of the node.
 	Sent, Received Traffic
 

@@ -9,6 +9,7 @@ const (
 	tick    kind = iota + 1 // the deadline of a Machine
 	deliver                 // the arrival of a packet or of a message on a stream
 	drain                   // a process takes the next message of its inbox
+	turn                    // the processor of a node is free
 	expire                  // the timeout of a stream
 	call                    // a function given to Sim.At
 )

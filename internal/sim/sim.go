@@ -271,6 +271,8 @@ func (s *Sim) step() {
 		s.hand(s.loads[it.ref])
 	case drain:
 		s.drain(s.nodes[it.ref])
+	case turn:
+		s.turn(s.nodes[it.ref].Host)
 	case expire:
 		s.expire(s.streams.take(it.ref))
 	case call:
@@ -283,7 +285,10 @@ func (s *Sim) tick(n *Node, at time.Duration) {
 		return // an earlier tick was scheduled since, or the process restarted
 	}
 	n.tickAt = -1
-	if !n.up || n.stall == frozen {
+	if !n.up {
+		return
+	}
+	if s.awaitTurn(n); n.stall == frozen || n.stall == queued {
 		return
 	}
 	if s.putOff(n); s.timersWait(n) {

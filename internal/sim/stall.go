@@ -17,6 +17,8 @@ const (
 	blocked
 	// frozen: nothing runs, as when the process or its machine is paused.
 	frozen
+	// queued: it waits for the processor of its Host.
+	queued
 )
 
 // socketBytes is the default of Sim.SocketBytes.
@@ -27,7 +29,7 @@ const socketBytes = 2 << 20
 // the process, such as probing or gossip, the next packet waits and later ones are
 // not made.
 func (s *Sim) Block(n *Node) {
-	if n.stall == running {
+	if n.stall == running || n.stall == queued {
 		n.stall, n.stalledAt = blocked, s.now
 		n.tellBlocked(true)
 		s.arm(n) // timers do not wait for the inbox any more
@@ -36,7 +38,7 @@ func (s *Sim) Block(n *Node) {
 
 // Freeze stops a process completely, as SIGSTOP does.
 func (s *Sim) Freeze(n *Node) {
-	if n.stall == running {
+	if n.stall == running || n.stall == queued {
 		n.stall, n.stalledAt = frozen, s.now
 	}
 }
@@ -61,8 +63,8 @@ func (s *Sim) Release(n *Node) {
 	if was == blocked {
 		n.tellBlocked(false)
 	}
-	if was == frozen && n.M != nil && !s.Unnoticed {
-		if due := n.deadline() + n.slept; s.now > due {
+	if was != blocked && n.M != nil && !s.Unnoticed {
+		if due := n.wall(n.deadline()); s.now > due && (was == frozen || s.now-due > pauseTime) {
 			pause := s.now - max(due, n.stalledAt)
 			n.slept += pause
 			n.M.Resumed(n.clock(s.now), pause)
@@ -89,6 +91,7 @@ func (s *Sim) Release(n *Node) {
 // runTimers runs the timers that are due.
 func (s *Sim) runTimers(n *Node) {
 	if n.Machine.Deadline() <= n.clock(s.now) { // otherwise there are no outputs
+		n.Host.work(s.now, 0, false)
 		n.Machine.Tick(n.clock(s.now))
 		s.finish(n, true)
 	}

@@ -25,7 +25,7 @@ const (
 )
 
 // sendStream opens a stream with a request, or sends the response to the current one.
-func (s *Sim) sendStream(from, to *Node, p *core.Packet) {
+func (s *Sim) sendStream(from, to *Node, p outgoing) {
 	if p.Reply {
 		s.answer(from, p)
 		return
@@ -56,7 +56,9 @@ func (s *Sim) sendStream(from, to *Node, p *core.Packet) {
 // accepts reports whether the host of a process that has not ended accepts
 // streams. It does so for a stalled one too, unless the whole machine is
 // paused.
-func (s *Sim) accepts(n *Node) bool { return n.stall == running || s.SocketBytes > 0 }
+func (s *Sim) accepts(n *Node) bool {
+	return n.stall == running || n.stall == queued || s.SocketBytes > 0
+}
 
 // result is news about a stream for the node that opened it.
 type result uint8
@@ -88,7 +90,7 @@ func (s *Sim) resetStreams(n *Node) {
 
 // answer sends the response on the stream that is being served. A later message for
 // that stream is dropped, as by a Node.
-func (s *Sim) answer(from *Node, p *core.Packet) {
+func (s *Sim) answer(from *Node, p outgoing) {
 	st := s.serving
 	if st == nil || st.answered || st.from != s.byAddr[p.To] {
 		return
@@ -100,16 +102,16 @@ func (s *Sim) answer(from *Node, p *core.Packet) {
 }
 
 // carry sends a message over an open stream, unless retransmissions take too long.
-func (s *Sim) carry(st *stream, from, to *Node, late time.Duration, p *core.Packet) {
+func (s *Sim) carry(st *stream, from, to *Node, late time.Duration, p outgoing) {
 	again, ok := s.insist(sendAgain, func() bool { return s.Net.passes(s.rng, from, to) })
 	if !ok {
 		return
 	}
 	l := s.newLoad(from, to)
 	l.life, l.stream, l.path.Stream = to.life, st, true
-	s.pack(l, p.Msg)
+	s.pack(l, p.Msg, p.bytes)
 	if !s.clogged(l) {
-		s.due.push(s.now+late+again+s.Net.delay(s.rng), deliver, l.number)
+		s.due.push(s.now+p.delay+late+again+s.Net.delay(s.rng), deliver, l.number)
 	}
 }
 

@@ -59,7 +59,7 @@ func (c *Cluster) Leave(ctx context.Context, subject int) (Answer, error) {
 	c.gone[subject].Store(true)
 	gone := name(subject)
 	return c.ask(ctx, subject, func(e *Event) bool { return e.Kind == Left && e.Subject == gone },
-		func() error { return c.Nodes[subject].(*swimNode).Leave(ctx) })
+		func() error { return c.Nodes[subject].Leave(ctx) })
 }
 
 // Update gives a node new metadata, and waits for the others as Kill does. text

@@ -149,6 +149,9 @@ func (*bareNode) SetMeta(context.Context, string) error { return errors.ErrUnsup
 // Broadcast implements Node.
 func (*bareNode) Broadcast(context.Context, []byte) error { return errors.ErrUnsupported }
 
+// Leave implements Node.
+func (*bareNode) Leave(context.Context) error { return errors.ErrUnsupported }
+
 // Kill implements Node.
 func (n *bareNode) Kill() error {
 	n.ending.Do(func() { close(n.end) })

@@ -19,6 +19,7 @@ type memberlistNode[N, B any] struct {
 	list interface {
 		Join(addrs []string) (int, error)
 		UpdateNode(timeout time.Duration) error
+		Leave(timeout time.Duration) error
 		Shutdown() error
 	}
 	addr     string
@@ -58,11 +59,17 @@ func (n *memberlistNode[N, B]) Join(ctx context.Context, addr string) error {
 
 func (n *memberlistNode[N, B]) SetMeta(ctx context.Context, meta string) error {
 	n.meta.Store(&meta)
-	timeout := time.Minute
+	return n.list.UpdateNode(timeout(ctx))
+}
+
+func (n *memberlistNode[N, B]) Leave(ctx context.Context) error { return n.list.Leave(timeout(ctx)) }
+
+// timeout returns the time until ctx ends, or a minute if it has no deadline.
+func timeout(ctx context.Context) time.Duration {
 	if by, ok := ctx.Deadline(); ok {
-		timeout = max(time.Until(by), time.Millisecond)
+		return max(time.Until(by), time.Millisecond)
 	}
-	return n.list.UpdateNode(timeout)
+	return time.Minute
 }
 
 func (n *memberlistNode[N, B]) Broadcast(_ context.Context, payload []byte) error {

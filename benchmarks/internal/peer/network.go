@@ -24,9 +24,10 @@ func Sockets(ip string) *Network { return &Network{ip: ip} }
 
 // Memory returns a Network within the process, which is the same for each
 // library.
-func Memory(seed uint64) *Network {
-	return &Network{memory: transport.NewMemoryNetwork(seed), ip: "127.0.0.1"}
-}
+func Memory(seed uint64) *Network { return In(transport.NewMemoryNetwork(seed)) }
+
+// In is [Memory] on a network whose faults the caller sets.
+func In(memory *transport.MemoryNetwork) *Network { return &Network{memory: memory, ip: "127.0.0.1"} }
 
 // String returns the name of the network in settings.
 func (n *Network) String() string {

@@ -32,6 +32,8 @@ type Node interface {
 	// Broadcast sends a payload to all others. It must differ from all earlier
 	// ones.
 	Broadcast(ctx context.Context, payload []byte) error
+	// Leave announces the departure of the node, and waits until that is sent.
+	Leave(ctx context.Context) error
 	// Kill ends the node without telling the others, as a crash does. It may be
 	// called again.
 	Kill() error

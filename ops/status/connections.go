@@ -139,15 +139,12 @@ func (s *Status) repaired(r swim.Refusal, results map[string]dialed) bool {
 // addTested adds the refusals that the members have found with new connections.
 // They replace those of the same hosts.
 func (r *Report) addTested() {
-	addrs := make(map[string]string)
-	for i := range r.Members {
-		addrs[r.Members[i].Name] = r.Members[i].Addr
-	}
+	members := r.membersByName()
 	for _, v := range r.Views {
 		for _, p := range v.Peers {
-			if addr := addrs[p.Name]; addr != "" && serious(p.Refused) {
-				v.Refusals = slices.DeleteFunc(v.Refusals, func(r swim.Refusal) bool { return r.From == host(addr) && r.Reason == p.Refused })
-				v.addRefusal(addr, p.Refused)
+			if m := members[p.Name]; m != nil && serious(p.Refused) {
+				v.Refusals = slices.DeleteFunc(v.Refusals, func(r swim.Refusal) bool { return r.From == host(m.Addr) && r.Reason == p.Refused })
+				v.addRefusal(m.Addr, p.Refused)
 			}
 		}
 	}
@@ -167,28 +164,25 @@ func findNarrowConnections(e *examination) {
 		}
 	}
 	const next = "lower the MTU of the interfaces at both ends to that of the path, clamp the MSS of TCP there, or let ICMP pass"
-	names := slices.SortedFunc(maps.Keys(paths), compareNames)
-	for found := 0; len(paths) > 0; found++ {
-		name := slices.MaxFunc(names, func(a, b string) int { return len(paths[a]) - len(paths[b]) })
+	found, narrow := 0, make(map[string]bool)
+	for _, name := range byCount(paths) {
 		others, _ := paths.take(name)
+		if len(others) == 0 {
+			continue
+		}
 		peers := list(others)
-		if e.explain(name); len(others) > 1 {
+		if narrow[name] = true; len(others) > 1 {
 			peers = "each of " + peers
 		} else {
-			e.explain(others[0])
+			narrow[others[0]] = true
 		}
-		if found < maxAlike {
+		if found++; found <= maxAlike {
 			e.find("MTU", fmt.Sprintf("long messages between %s and %s get stuck, while short ones pass", name, peers),
 				next, append([]string{name}, others...)...)
 		}
 	}
-}
-
-// explain sets the bad links, the blocked streams and the lost answer of a
-// member aside.
-func (e *examination) explain(name string) {
-	e.explained[name] = true
-	e.links = slices.DeleteFunc(e.links, func(l badLink) bool { return l.a == name || l.b == name })
+	maps.Copy(e.explained, narrow)
+	e.dropLinks(narrow)
 }
 
 // unexplainedStreams is like blockedStreams, without the paths that have another
@@ -197,19 +191,11 @@ func (e *examination) unexplainedStreams() map[string][]string {
 	by := e.blockedStreams()
 	for name := range by {
 		by[name] = slices.DeleteFunc(by[name], func(reporter string) bool {
-			return e.explained[name] || e.explained[reporter] || e.refuses(reporter, e.members[name])
+			return e.explained[name] || e.explained[reporter] || e.members[name] != nil && e.refusers[e.addr(name)][reporter]
 		})
 		if len(by[name]) == 0 {
 			delete(by, name)
 		}
 	}
 	return by
-}
-
-// refuses reports whether the view of a member has a refusal of m, which may be
-// nil.
-func (e *examination) refuses(name string, m *swim.Peer) bool {
-	return m != nil && slices.ContainsFunc(e.Views, func(v *View) bool {
-		return v.Name == name && slices.ContainsFunc(v.Refusals, func(r swim.Refusal) bool { return r.From == m.Addr && serious(r.Reason) })
-	})
 }

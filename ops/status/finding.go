@@ -33,10 +33,7 @@ var rules = []func(*examination){
 
 // diagnose returns the problems in a report.
 func diagnose(r *Report) []Finding {
-	e := &examination{Report: r, members: make(map[string]*swim.Peer), links: badLinks(r), explained: make(map[string]bool)}
-	for i := range r.Members {
-		e.members[r.Members[i].Name] = &r.Members[i]
-	}
+	e := newExamination(r)
 	// A member that is silent or gone explains its links.
 	e.links = slices.DeleteFunc(e.links, func(l badLink) bool {
 		return e.stopped(l.a) || e.stopped(l.b)
@@ -73,6 +70,63 @@ type examination struct {
 	// and their blocked streams.
 	explained map[string]bool
 	lockedOut string // the kind of the finding of findLockedOut, or ""
+
+	// These indexes spare the rules a search of the report for each member.
+	addresses addressBook
+	silent    map[string]bool
+	accused   map[string][]*Peer         // the peers of all views that have a Reason
+	refusers  map[string]map[string]bool // the members with a serious refusal, by its source
+}
+
+func newExamination(r *Report) *examination {
+	e := &examination{
+		Report: r, members: r.membersByName(), links: badLinks(r), explained: make(map[string]bool),
+		addresses: newAddressBook(r.Members), silent: setOf(r.Silent), accused: make(map[string][]*Peer), refusers: make(map[string]map[string]bool),
+	}
+	for _, v := range r.Views {
+		for i := range v.Peers {
+			if p := &v.Peers[i]; p.Reason != "" {
+				e.accused[p.Name] = append(e.accused[p.Name], p)
+			}
+		}
+		for _, refusal := range v.Refusals {
+			if serious(refusal.Reason) {
+				addPair(e.refusers, refusal.From, v.Name)
+			}
+		}
+	}
+	return e
+}
+
+func (r *Report) membersByName() map[string]*swim.Peer {
+	members := make(map[string]*swim.Peer, len(r.Members))
+	for i := range r.Members {
+		members[r.Members[i].Name] = &r.Members[i]
+	}
+	return members
+}
+
+// addPair adds b to the set of a.
+func addPair(sets map[string]map[string]bool, a, b string) {
+	if sets[a] == nil {
+		sets[a] = make(map[string]bool)
+	}
+	sets[a][b] = true
+}
+
+// addressBook has the members at each address, and also those on each host, in
+// the order of their names.
+type addressBook map[string][]*swim.Peer
+
+func newAddressBook(members []swim.Peer) addressBook {
+	book := make(addressBook, 2*len(members))
+	for i := range members {
+		m := &members[i]
+		if book[m.Addr] = append(book[m.Addr], m); host(m.Addr) != m.Addr {
+			book[host(m.Addr)] = append(book[host(m.Addr)], m)
+		}
+	}
+	return book
 }
 
 func (e *examination) find(kind, text, next string, members ...string) {
@@ -98,7 +152,7 @@ func (e *examination) live(name string) bool {
 
 // stopped reports whether a member is gone, or responds to nothing.
 func (e *examination) stopped(name string) bool {
-	return !e.live(name) || slices.Contains(e.Silent, name) && !e.reached[name] && !e.heard[name]
+	return !e.live(name) || e.silent[name] && !e.reached[name] && !e.heard[name]
 }
 
 // badLink is a pair of live members of which at least one hardly hears the

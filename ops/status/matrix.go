@@ -3,8 +3,9 @@ package status
 import (
 	"cmp"
 	"fmt"
+	"html/template"
+	"maps"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/swim-go/swim"
@@ -12,12 +13,14 @@ import (
 )
 
 const (
-	// maxRows is the maximum number of members that have a row of their
-	// own. In larger clusters, a row is a zone.
+	// maxRows is the maximum number of rows and of columns. In a cluster with
+	// more members, a row is a zone.
 	maxRows = maxPeers
 	// zoneTag is the tag with the zone of a member.
 	zoneTag = "zone"
 	noZone  = "no zone"
+	// otherZones stands for the smallest zones if there are over maxRows.
+	otherZones = "other zones"
 )
 
 // matrix has the state of each member as each other one sees it: a row looks at
@@ -40,65 +43,108 @@ type cell struct {
 	Title string
 }
 
-// The classes of cells, the worst last, with their marks.
-var classes = []struct{ class, mark string }{
-	{"self", ""}, {"mute", "–"}, {"ok", ""}, {"link", "L"}, {"suspect", "S"}, {"silent", "?"}, {"missing", "M"}, {"failed", "F"},
+// rank is the class of a cell. A higher rank is worse.
+type rank uint8
+
+const (
+	rankSelf rank = iota
+	rankMute
+	rankOK
+	rankLink
+	rankSuspect
+	rankSilent
+	rankMissing
+	rankFailed
+)
+
+// classes has the class and the mark of each rank.
+var classes = [...]struct{ class, mark string }{
+	rankSelf: {"self", ""}, rankMute: {"mute", "–"}, rankOK: {"ok", ""}, rankLink: {"link", "L"},
+	rankSuspect: {"suspect", "S"}, rankSilent: {"silent", "?"}, rankMissing: {"missing", "M"}, rankFailed: {"failed", "F"},
+}
+
+// observer is a live member with its answer.
+type observer struct {
+	*swim.Peer
+	view        *View // nil if it has sent none
+	mute, guest bool
 }
 
 // sight is one member as another one sees it.
 type sight struct {
-	rank  int // index in classes
-	title string
+	from *observer
+	to   *swim.Peer
+	peer *Peer // nil unless the view lists to
 }
 
-func rankOf(class string) int {
-	return slices.IndexFunc(classes, func(c struct{ class, mark string }) bool { return c.class == class })
-}
-
-// newMatrix returns the matrix of a report.
+// newMatrix returns the matrix of a report. A view lists few members, and an
+// observer sees all other members of a column alike. So newMatrix visits the
+// listed members and one more for each column, and not all pairs.
 func newMatrix(r *Report) matrix {
-	var rows, columns []string
-	zone := make(map[string]string)
-	gone, inhabited := make(map[string]bool), make(map[string]bool) // members, and zones
+	var members []*swim.Peer
 	for i := range r.Members {
-		m := &r.Members[i]
-		if m.State == swim.Left {
+		if r.Members[i].State != swim.Left {
+			members = append(members, &r.Members[i])
+		}
+	}
+	m := matrix{Zones: len(members) > maxRows}
+	place := places(members, m.Zones)
+	inhabited := make(map[string]bool)
+	for i, member := range members {
+		inhabited[place[i]] = inhabited[place[i]] || live(member.State)
+	}
+	m.Columns = slices.SortedFunc(maps.Keys(inhabited), compareNames)
+	m.Rows = slices.DeleteFunc(slices.Clone(m.Columns), func(name string) bool { return !inhabited[name] })
+	m.measure()
+
+	row, column := indexes(m.Rows), indexes(m.Columns)
+	type target struct {
+		*swim.Peer
+		column   int
+		lastSeen *observer
+	}
+	byName, byColumn := make(map[string]*target), make([][]*target, len(m.Columns))
+	for i, member := range members {
+		// One failed member would hide all that its zone sees.
+		if live(member.State) || !inhabited[place[i]] {
+			t := &target{Peer: member, column: column[place[i]]}
+			byName[t.Name], byColumn[t.column] = t, append(byColumn[t.column], t)
+		}
+	}
+	views, mute := make(map[string]*View), setOf(r.Mute)
+	for _, v := range r.Views {
+		views[v.Name] = v
+	}
+	worst := make([]sight, len(m.Rows)*len(m.Columns))
+	for i, member := range members {
+		if !live(member.State) {
 			continue
 		}
-		columns = append(columns, m.Name)
-		zone[m.Name] = cmp.Or(tags.Get(m.Meta, zoneTag), noZone)
-		if live(m.State) {
-			rows = append(rows, m.Name)
-			inhabited[zone[m.Name]] = true
-		} else {
-			gone[m.Name] = true
-		}
-	}
-	m := matrix{Rows: rows, Columns: columns, Zones: len(columns) > maxRows}
-	place := func(name string) string { return name }
-	if m.Zones {
-		place = func(name string) string { return zone[name] }
-		m.Rows, m.Columns = places(rows, place), places(columns, place)
-	}
-	m.measure()
-	worst := make([]sight, len(m.Rows)*len(m.Columns))
-	see := sightOf(r)
-	row, column := indexes(m.Rows), indexes(m.Columns)
-	for _, from := range rows {
-		for _, to := range columns {
-			// One failed member would hide all that its zone sees.
-			if m.Zones && gone[to] && inhabited[zone[to]] {
-				continue
-			}
-			at := &worst[row[place(from)]*len(m.Columns)+column[place(to)]]
-			if s := see(from, to); at.title == "" || s.rank > at.rank {
+		from := &observer{member, views[member.Name], mute[member.Name], r.guest()}
+		cells := worst[row[place[i]]*len(m.Columns):]
+		see := func(to *target, p *Peer) {
+			to.lastSeen = from
+			if s, at := (sight{from, to.Peer, p}), &cells[to.column]; at.from == nil || s.rank() > at.rank() {
 				*at = s
+			}
+		}
+		see(byName[from.Name], nil)
+		if v := from.view; v != nil {
+			for k := range v.Peers {
+				if to := byName[v.Peers[k].Name]; to != nil {
+					see(to, &v.Peers[k])
+				}
+			}
+		}
+		for _, targets := range byColumn {
+			if k := slices.IndexFunc(targets, func(t *target) bool { return t.lastSeen != from }); k >= 0 {
+				see(targets[k], nil)
 			}
 		}
 	}
 	for i, s := range worst {
-		x, y := i%len(m.Columns), i/len(m.Columns)
-		m.Cells = append(m.Cells, cell{m.Left + x*m.Cell, m.Top + y*m.Cell, classes[s.rank].class, classes[s.rank].mark, s.title})
+		x, y, c := i%len(m.Columns), i/len(m.Columns), classes[s.rank()]
+		m.Cells = append(m.Cells, cell{m.Left + x*m.Cell, m.Top + y*m.Cell, c.class, c.mark, s.title()})
 	}
 	return m
 }
@@ -120,10 +166,8 @@ func (m *matrix) measure() {
 	m.Height = m.Top + len(m.Rows)*m.Cell + 1
 }
 
-// Middle returns where the text of row or column i begins, and Half the middle
-// of a cell.
+// Middle returns where the text of row or column i begins.
 func (m *matrix) Middle(i int) int { return i*m.Cell + m.Cell/2 + 4 }
-func (m *matrix) Half() int        { return m.Cell / 2 }
 
 // Short returns a name that fits beside the cells.
 func (m *matrix) Short(name string) string {
@@ -133,14 +177,38 @@ func (m *matrix) Short(name string) string {
 	return name
 }
 
-func places(names []string, place func(string) string) (all []string) {
-	for _, name := range names {
-		if p := place(name); !slices.Contains(all, p) {
-			all = append(all, p)
+// Squares returns the cells as SVG. A template needs several times as long for that.
+func (m *matrix) Squares() template.HTML {
+	var svg []byte
+	for _, c := range m.Cells {
+		svg = fmt.Appendf(svg, `<rect class="c-%s" x="%d" y="%d" width="%d" height="%[4]d"><title>%s</title></rect>`+lineBreak,
+			c.Class, c.X, c.Y, m.Cell, template.HTMLEscapeString(c.Title))
+		if c.Mark != "" {
+			svg = fmt.Appendf(svg, `<text class="mark" x="%d" y="%d" dx="%d" dy="%d">%s</text>`, c.X, c.Y, m.Cell/2, m.Middle(0), c.Mark)
 		}
 	}
-	slices.SortFunc(all, compareNames)
-	return all
+	return template.HTML(svg)
+}
+
+// places returns the name of the column of each member: its own, or its zone.
+func places(members []*swim.Peer, zones bool) []string {
+	place, size := make([]string, len(members)), make(map[string]int)
+	for i, m := range members {
+		if place[i] = m.Name; zones {
+			place[i] = cmp.Or(tags.Get(m.Meta, zoneTag), noZone)
+		}
+		size[place[i]]++
+	}
+	if len(size) > maxRows {
+		bySize := slices.SortedFunc(maps.Keys(size), func(a, b string) int { return cmp.Or(size[b]-size[a], compareNames(a, b)) })
+		shown := setOf(bySize[:maxRows-1])
+		for i := range place {
+			if !shown[place[i]] {
+				place[i] = otherZones
+			}
+		}
+	}
+	return place
 }
 
 func indexes(names []string) map[string]int {
@@ -151,47 +219,53 @@ func indexes(names []string) map[string]int {
 	return at
 }
 
-// sightOf returns a function that says how one member sees another.
-func sightOf(r *Report) func(from, to string) sight {
-	views := make(map[string]*View)
-	peers := make(map[[2]string]*Peer)
-	for _, v := range r.Views {
-		views[v.Name] = v
-		for i := range v.Peers {
-			peers[[2]string{v.Name, v.Peers[i].Name}] = &v.Peers[i]
-		}
+func (s sight) rank() rank {
+	switch p := s.peer; {
+	case s.from.Peer == s.to:
+		return rankSelf
+	case s.from.mute:
+		return rankMute
+	case s.from.view == nil:
+		return rankSilent
+	case p == nil && s.from.guest && s.to.State == swim.Failed:
+		return rankFailed
+	case p == nil && s.from.view.Partial:
+		return rankOK
+	case p == nil:
+		return rankMissing
+	case p.State == swim.Alive && p.Degraded:
+		return rankLink
+	case p.State == swim.Alive:
+		return rankOK
+	case p.State == swim.Suspect:
+		return rankSuspect
 	}
-	mute := indexes(r.Mute)
-	failed := make(map[string]bool)
-	for i := range r.Members {
-		failed[r.Members[i].Name] = r.Members[i].State == swim.Failed
+	return rankFailed
+}
+
+func (s sight) title() string {
+	from, to, how := s.from.Name, s.to.Name, ""
+	switch rank, p := s.rank(), s.peer; {
+	case rank == rankSelf:
+		return from
+	case rank == rankMute:
+		return from + " is mute"
+	case rank == rankSilent:
+		return from + " did not answer"
+	case rank == rankMissing:
+		return from + " does not know " + to
+	case rank == rankFailed && p == nil:
+		how = "failed, and forgotten"
+	case p == nil:
+		how = "alive"
+	case rank == rankLink:
+		how = fmt.Sprintf("alive, but answered %d of %d pings itself", p.Direct, p.Probed)
+	case rank == rankOK && p.RTT != 0:
+		how = "alive, " + milliseconds(p.RTT)
+	default:
+		how = p.State.String()
 	}
-	return func(from, to string) sight {
-		v, p := views[from], peers[[2]string{from, to}]
-		pair := from + " sees " + to + ": "
-		_, isMute := mute[from]
-		switch {
-		case from == to:
-			return sight{rankOf("self"), from}
-		case isMute:
-			return sight{rankOf("mute"), from + " is mute"}
-		case v == nil:
-			return sight{rankOf("silent"), from + " did not answer"}
-		case p == nil && r.guest() && failed[to]:
-			return sight{rankOf("failed"), pair + "failed, and forgotten"}
-		case p == nil && v.Partial:
-			return sight{rankOf("ok"), pair + "alive"}
-		case p == nil:
-			return sight{rankOf("missing"), from + " does not know " + to}
-		case p.State == swim.Alive && p.Degraded:
-			return sight{rankOf("link"), fmt.Sprintf("%salive, but answered %d of %d pings itself", pair, p.Direct, p.Probed)}
-		case p.State == swim.Alive:
-			return sight{rankOf("ok"), strings.TrimSuffix(pair+"alive, "+milliseconds(p.RTT), ", ")}
-		case p.State == swim.Suspect:
-			return sight{rankOf("suspect"), pair + "suspect"}
-		}
-		return sight{rankOf("failed"), pair + p.State.String()}
-	}
+	return from + " sees " + to + ": " + how
 }
 
 // milliseconds returns a round-trip time for people, or "" if there is none.

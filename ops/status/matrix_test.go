@@ -44,3 +44,26 @@ func TestShortNamesDiffer(t *testing.T) {
 		t.Error(a)
 	}
 }
+
+// Each member may have a zone of its own.
+func TestSmallZonesShareARow(t *testing.T) {
+	r := crowd(2 * maxRows)
+	r.setZones(func(i int) string { return fmt.Sprint("z", min(i, 2*maxRows-2)) })
+	r.Views[maxRows].Peers = []Peer{{Name: r.Members[2*maxRows-1].Name, State: swim.Suspect}}
+	m := newMatrix(r)
+	if len(m.Cells) != maxRows*maxRows || m.Rows[0] != otherZones || m.Cells[maxRows-1].Class != "suspect" {
+		t.Errorf("%d cells for the rows %q; the last one of the first row is %v", len(m.Cells), m.Rows, m.Cells[maxRows-1])
+	}
+}
+
+// A complete view says something about the members that it does not list.
+func TestZoneWithAnUnknownMember(t *testing.T) {
+	r := crowd(maxRows + 1)
+	r.listNext(maxRows-1, Peer{State: swim.Alive})
+	r.Views[0].Partial = false
+	for i, c := range newMatrix(r).Cells {
+		if missing := c.Title == r.By+" does not know "+r.Members[maxRows].Name; missing != (i == maxRows%3) || !missing && c.Class != "ok" {
+			t.Errorf("cell %d is %v", i, c)
+		}
+	}
+}

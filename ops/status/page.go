@@ -3,6 +3,7 @@ package status
 import (
 	"bytes"
 	_ "embed" // for page.html
+	"fmt"
 	"html/template"
 	"net/http"
 	"strings"
@@ -21,20 +22,23 @@ var pageSource string
 // pageTemplate parses the page on first use: most processes never show it.
 var pageTemplate = sync.OnceValue(func() *template.Template {
 	return template.Must(template.New("page").Funcs(template.FuncMap{
-		"age": age, "ms": milliseconds, "sentence": sentence, "counted": counted, "why": why, "tags": control.MetaText,
+		"sentence": sentence, "counted": counted, "why": why,
 		"clock": func(t time.Time) string { return t.Format(time.TimeOnly) },
 	}).Parse(strings.NewReplacer("\r\n", lineBreak, "\n", lineBreak).Replace(pageSource)))
 })
 
 // lineBreak stands for the line breaks of page.html until printable has replaced
-// those of members. Templates never let a zero of their data through.
+// those of members. Escaping for HTML lets no zero through.
 const lineBreak = "\x00"
 
 // printable returns the page without invalid UTF-8, and without characters that
 // control a terminal or turn the direction of text.
 func printable(page []byte) []byte {
 	return bytes.Map(func(r rune) rune {
-		if r == rune(lineBreak[0]) {
+		switch {
+		case ' ' <= r && r <= '~':
+			return r
+		case r == rune(lineBreak[0]):
 			return '\n'
 		}
 		return control.Visible(r)
@@ -44,14 +48,21 @@ func printable(page []byte) []byte {
 // page is the data for page.html.
 type page struct {
 	*Report
-	Problems, Notes []Finding
-	Matrix          matrix
-	Changes         []control.Change
-	Refresh         int // in seconds
+	Problems int       // the number of findings that are no notes
+	Listed   []Finding // the worst findings
+	More     int       // the number of the other findings
+	Matrix   matrix
+	Changes  []control.Change
+	Refresh  int // in seconds
 }
 
-// pageChanges is the number of changes on the page.
-const pageChanges = 12
+const (
+	// pageChanges is the number of changes on the page.
+	pageChanges = 12
+	// pageFindings is the maximum number of findings on the page. A cut
+	// between two zones causes thousands.
+	pageFindings = 200
+)
 
 // servePage writes the page. It has no script and refers to no other file, so
 // it works wherever it is mounted, and nothing that a member announces can run.
@@ -63,12 +74,12 @@ func (s *Status) servePage(w http.ResponseWriter, r *http.Request) {
 	}
 	p := page{Report: report, Matrix: newMatrix(report), Refresh: int(2 * reportAge / time.Second)}
 	for _, f := range report.Findings {
-		if f.Note {
-			p.Notes = append(p.Notes, f)
-		} else {
-			p.Problems = append(p.Problems, f)
+		if !f.Note {
+			p.Problems++
 		}
 	}
+	p.Listed = report.Findings[:min(len(report.Findings), pageFindings)]
+	p.More = len(report.Findings) - len(p.Listed)
 	p.Changes = s.history.latest()
 	p.Changes = p.Changes[:min(len(p.Changes), pageChanges)]
 	var out bytes.Buffer
@@ -94,6 +105,23 @@ func (p *page) Live() int {
 		}
 	}
 	return n
+}
+
+// MemberRows returns the rows of the table of members. A template needs several
+// times as long for that.
+func (p *page) MemberRows() template.HTML {
+	var rows []byte
+	escape := template.HTMLEscapeString
+	for i := range p.Members {
+		m := &p.Members[i]
+		rtt := milliseconds(m.RTT)
+		if m.Name == p.By || m.Degraded {
+			rtt = "–"
+		}
+		rows = fmt.Appendf(rows, `<tr><td>%s</td><td class="%s">%[2]s</td><td>%s</td><td>%s</td><td>%s</td><td class="tags">%s</td></tr>`+lineBreak,
+			escape(m.Name), m.State, age(p.At, m.Since), escape(m.Addr), rtt, escape(control.MetaText(m.Meta)))
+	}
+	return template.HTML(rows)
 }
 
 // why returns the reason of a change and the member that found it.

@@ -79,7 +79,7 @@ func (g *guestStatus) checkPorts(ctx context.Context, r *Report) {
 // toCheck returns the members with a problem, the latest change first. It leaves
 // out failed ones if a live member has their address now.
 func (r *Report) toCheck() (members []*swim.Peer) {
-	taken := make(map[string]bool)
+	taken, unanswered := make(map[string]bool), setOf(r.Silent)
 	for i := range r.Members {
 		if m := &r.Members[i]; live(m.State) {
 			taken[m.Addr] = true
@@ -87,7 +87,7 @@ func (r *Report) toCheck() (members []*swim.Peer) {
 	}
 	for i := range r.Members {
 		m := &r.Members[i]
-		silent := slices.Contains(r.Silent, m.Name) && r.declined[m.Name] == nil && !r.reached[m.Name]
+		silent := unanswered[m.Name] && r.declined[m.Name] == nil && !r.reached[m.Name]
 		if m.State == swim.Failed && !taken[m.Addr] || m.State == swim.Suspect || m.State == swim.Alive && silent {
 			members = append(members, m)
 		}

@@ -218,17 +218,18 @@ func digits(text string) int {
 
 // group is a set of members with the same view.
 type group struct {
-	digest string
-	names  []string
+	names []string
+	live  int // the number of live members in the view
 }
 
 // groups returns the different views, the one of most members first.
 func (r *Report) groups() (groups []group) {
+	index := make(map[string]int) // by digest
 	for _, v := range r.Views {
-		i := slices.IndexFunc(groups, func(g group) bool { return g.digest == v.Digest })
-		if i < 0 {
-			i = len(groups)
-			groups = append(groups, group{digest: v.Digest})
+		i, known := index[v.Digest]
+		if !known {
+			i, index[v.Digest] = len(groups), len(groups)
+			groups = append(groups, group{live: v.Alive + v.Suspect})
 		}
 		groups[i].names = append(groups[i].names, v.Name)
 	}
@@ -266,6 +267,14 @@ func counted(n int, noun string) string {
 		return "1 " + noun
 	}
 	return fmt.Sprintf("%d %ss", n, noun)
+}
+
+func setOf(names []string) map[string]bool {
+	set := make(map[string]bool, len(names))
+	for _, name := range names {
+		set[name] = true
+	}
+	return set
 }
 
 // list returns names as text, and only the first ones if there are many.

@@ -19,7 +19,7 @@ func findSharedAddresses(e *examination) {
 	var addrs []string
 	byAddr := make(map[string][]*swim.Peer)
 	for i := range e.Members {
-		if m := &e.Members[i]; m.State != swim.Left {
+		if m := &e.Members[i]; m.State == swim.Failed && !fromHost(m.Reason) || live(m.State) && e.silent[m.Name] {
 			if byAddr[m.Addr] = append(byAddr[m.Addr], m); len(byAddr[m.Addr]) == 2 {
 				addrs = append(addrs, m.Addr)
 			}
@@ -28,7 +28,7 @@ func findSharedAddresses(e *examination) {
 	for _, addr := range addrs {
 		var names []string
 		for _, m := range byAddr[addr] {
-			if slices.ContainsFunc(byAddr[addr], func(other *swim.Peer) bool { return other != m && e.silentTogether(m, other) }) {
+			if slices.ContainsFunc(byAddr[addr], func(other *swim.Peer) bool { return other != m && listedWith(m, other) && listedWith(other, m) }) {
 				names = append(names, m.Name)
 			}
 		}
@@ -43,14 +43,8 @@ func findSharedAddresses(e *examination) {
 	}
 }
 
-// silentTogether reports whether two members do not answer, and both were listed at
-// the same time.
-func (e *examination) silentTogether(a, b *swim.Peer) bool {
-	listedWith := func(m, other *swim.Peer) bool {
-		if m.State == swim.Failed { // an epoch is the time of a start
-			return !fromHost(m.Reason) && uint64(m.Since.UnixNano()) > other.Epoch
-		}
-		return slices.Contains(e.Silent, m.Name)
-	}
-	return listedWith(a, b) && listedWith(b, a)
+// listedWith reports whether m was still live after other had started. An epoch
+// is the time of a start.
+func listedWith(m, other *swim.Peer) bool {
+	return m.State != swim.Failed || uint64(m.Since.UnixNano()) > other.Epoch
 }

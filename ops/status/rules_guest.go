@@ -52,11 +52,14 @@ func findRemoved(e *examination) {
 	failed := e.in(swim.Failed)
 	lonely := !slices.ContainsFunc(e.Members, func(m swim.Peer) bool { return m.Name != e.By && live(m.State) })
 	for _, m := range failed {
+		if !e.forgotten[m.Name] {
+			continue
+		}
 		together := slices.ContainsFunc(failed, func(o *swim.Peer) bool {
 			return o != m && o.Since.Sub(m.Since).Abs() < partitionTime
 		})
 		// A closed port shows that the network works.
-		if port := e.ports[m.Name]; e.forgotten[m.Name] && (port == portClosed || port == portUnknown && !together && !lonely) {
+		if port := e.ports[m.Name]; port == portClosed || port == portUnknown && !together && !lonely {
 			text, _ := e.failure(m)
 			e.note("FAILED", text, "ignore this if it was removed on purpose; otherwise look at "+host(m.Addr), m.Name)
 			delete(e.members, m.Name) // explained
@@ -76,8 +79,8 @@ func findOversized(e *examination) {
 	for _, v := range e.Views {
 		var from []string
 		for _, r := range v.Refusals {
-			if i := slices.IndexFunc(e.Members, func(m swim.Peer) bool { return m.Addr == r.From }); i >= 0 && r.Reason == largeState {
-				from = append(from, e.Members[i].Name)
+			if m := e.memberAt(r.From); m != nil && m.Addr == r.From && r.Reason == largeState {
+				from = append(from, m.Name)
 			}
 		}
 		if slices.SortFunc(from, compareNames); len(from) > 0 {

@@ -1,6 +1,7 @@
 package status
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -16,9 +17,9 @@ func findBlockedPackets(e *examination) {
 	if e.overTCP {
 		return
 	}
-	count := make(map[string]int)
+	count, mute := make(map[string]int), setOf(e.Mute)
 	for _, l := range e.links {
-		if !slices.Contains(e.Mute, l.a) && !slices.Contains(e.Mute, l.b) {
+		if !mute[l.a] && !mute[l.b] {
 			count[l.a]++
 			count[l.b]++
 		}
@@ -40,13 +41,11 @@ func findBlockedPackets(e *examination) {
 // lossyLinks returns for each member the peers with which it has lost pings.
 func (e *examination) lossyLinks() map[string]map[string]bool {
 	lossy := make(map[string]map[string]bool)
-	for name := range e.members {
-		lossy[name] = make(map[string]bool)
-	}
 	for _, v := range e.Views {
 		for _, p := range v.Peers {
 			if (p.Degraded || p.Lost > 0) && !e.stopped(v.Name) && !e.stopped(p.Name) {
-				lossy[v.Name][p.Name], lossy[p.Name][v.Name] = true, true
+				addPair(lossy, v.Name, p.Name)
+				addPair(lossy, p.Name, v.Name)
 			}
 		}
 	}
@@ -57,30 +56,38 @@ func (e *examination) lossyLinks() map[string]map[string]bool {
 // each. If a host loses some of its packets, a few of its links lose all pings
 // by chance, and most lose one.
 func findBadHosts(e *examination) {
-	lossy := e.lossyLinks()
-	for {
-		worst, count := "", 0
-		for _, l := range e.links {
-			for _, name := range []string{l.a, l.b} {
-				if n := len(lossy[name]); n > count || n == count && name < worst {
-					worst, count = name, n
-				}
-			}
+	lossy, mute := e.lossyLinks(), setOf(e.Mute)
+	bad, hosts := make(map[string][]string), make(map[string]bool)
+	for _, l := range e.links {
+		bad[l.a], bad[l.b] = append(bad[l.a], l.b), append(bad[l.b], l.a)
+	}
+	for _, name := range byCount(lossy) {
+		count, others := len(lossy[name]), len(e.Views)-1
+		if e.guest() && !mute[name] { // it has pinged the mute members too
+			others += len(e.Mute)
 		}
-		others := max(len(e.Views)-1, count)
-		if e.guest() && !slices.Contains(e.Mute, worst) { // it has pinged the mute members too
-			others = max(len(e.Views)+len(e.Mute)-1, count)
+		unexplained := slices.ContainsFunc(bad[name], func(other string) bool { return !hosts[other] })
+		if !unexplained || count < minBadLinks || 2*count < others {
+			continue
 		}
-		if count < minBadLinks || 2*count < others {
-			return
-		}
-		e.find("HOST", fmt.Sprintf("%s and %d of %s hardly hear each other", worst, count, counted(others, "other member")),
-			"look at the load, the packet loss and the firewall of "+host(e.addr(worst)), worst)
-		e.links = slices.DeleteFunc(e.links, func(l badLink) bool { return l.a == worst || l.b == worst })
-		for name := range lossy[worst] {
-			delete(lossy[name], worst)
+		e.find("HOST", fmt.Sprintf("%s and %d of %s hardly hear each other", name, count, counted(max(others, count), "other member")),
+			"look at the load, the packet loss and the firewall of "+host(e.addr(name)), name)
+		hosts[name] = true
+		for other := range lossy[name] {
+			delete(lossy[other], name)
 		}
 	}
+	e.dropLinks(hosts)
+}
+
+// byCount returns the members in paths, those with the most peers first.
+func byCount[V any](paths map[string]map[string]V) []string {
+	return slices.SortedFunc(maps.Keys(paths), func(a, b string) int { return cmp.Or(len(paths[b])-len(paths[a]), compareNames(a, b)) })
+}
+
+// dropLinks sets the bad links of some members aside.
+func (e *examination) dropLinks(members map[string]bool) {
+	e.links = slices.DeleteFunc(e.links, func(l badLink) bool { return members[l.a] || members[l.b] })
 }
 
 func findBadLinks(e *examination) {

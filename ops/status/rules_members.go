@@ -28,8 +28,11 @@ func findConflicts(e *examination) {
 }
 
 func findIsolated(e *examination) {
+	if e.survivor() {
+		return
+	}
 	for _, v := range e.Views {
-		if v.Isolated && !e.survivor() && !e.explained[v.Name] {
+		if v.Isolated && !e.explained[v.Name] {
 			e.find("ISOLATED", v.Name+" receives nothing from other members",
 				"look at the network and the firewall of "+host(e.addr(v.Name)), v.Name)
 		}
@@ -44,7 +47,7 @@ func findSplit(e *examination) {
 	}
 	var parts []string
 	for _, g := range groups {
-		parts = append(parts, fmt.Sprintf("%s see %s", list(g.names), counted(e.liveFor(g.names[0]), "live member")))
+		parts = append(parts, fmt.Sprintf("%s see %s", list(g.names), counted(g.live, "live member")))
 	}
 	smallest := groups[len(groups)-1].names
 	text := "members see different clusters: " + strings.Join(parts[:min(len(parts), 4)], "; ")
@@ -64,16 +67,6 @@ const spreadTime = 10 * time.Second
 // changing reports whether the state of a member has just changed.
 func (e *examination) changing() bool {
 	return slices.ContainsFunc(e.Members, func(m swim.Peer) bool { return e.At.Sub(m.Since) < spreadTime })
-}
-
-// liveFor returns the number of live members that a member knows.
-func (e *examination) liveFor(name string) int {
-	for _, v := range e.Views {
-		if v.Name == name {
-			return v.Alive + v.Suspect
-		}
-	}
-	return 0
 }
 
 const (
@@ -158,11 +151,9 @@ const (
 // no better reason than that, so this one may know less than the accuser.
 func (e *examination) reason(m *swim.Peer) string {
 	best := cmp.Or(m.Reason, hearsay)
-	for _, v := range e.Views {
-		for _, p := range v.Peers {
-			if p.Name == m.Name && p.State == m.State && p.Reason != "" && (best == hearsay || fromHost(p.Reason)) {
-				best = p.Reason
-			}
+	for _, p := range e.accused[m.Name] {
+		if p.State == m.State && (best == hearsay || fromHost(p.Reason)) {
+			best = p.Reason
 		}
 	}
 	switch {
@@ -219,7 +210,7 @@ func findSilent(e *examination) {
 
 func findSuspects(e *examination) {
 	for _, m := range e.in(swim.Suspect) {
-		if !slices.Contains(e.Silent, m.Name) && e.ports[m.Name] != portOtherKey {
+		if !e.silent[m.Name] && e.ports[m.Name] != portOtherKey {
 			e.find("SUSPECT", m.Name+" is suspected: "+e.reason(m), "ask again in 10 seconds: then it has failed or is well", m.Name)
 		}
 	}

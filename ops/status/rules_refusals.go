@@ -37,9 +37,7 @@ func serious(reason string) bool {
 
 // refused reports whether findForeign explains the failure of a member.
 func (e *examination) refused(m *swim.Peer) bool {
-	return slices.ContainsFunc(e.Views, func(v *View) bool {
-		return slices.ContainsFunc(v.Refusals, func(r swim.Refusal) bool { return r.From == m.Addr && serious(r.Reason) })
-	})
+	return len(e.refusers[m.Addr]) > 0
 }
 
 // source is the origin of refusals with one reason.
@@ -50,6 +48,7 @@ type source struct{ from, reason string }
 func findForeign(e *examination) {
 	by := make(map[source][]string)
 	var sources []source
+	located := make(map[source]bool) // the hosts of the sources with a port
 	for _, v := range e.Views {
 		for _, r := range v.Refusals {
 			s := source{r.From, r.Reason}
@@ -59,6 +58,9 @@ func findForeign(e *examination) {
 			if by[s] == nil {
 				sources = append(sources, s)
 			}
+			if host(s.from) != s.from {
+				located[source{host(s.from), s.reason}] = true
+			}
 			by[s] = append(by[s], v.Name)
 		}
 	}
@@ -67,11 +69,11 @@ func findForeign(e *examination) {
 		if len(by[s]) == 0 {
 			continue
 		}
-		if host(s.from) == s.from && slices.ContainsFunc(sources, func(o source) bool { return o != s && host(o.from) == s.from && o.reason == s.reason }) {
+		if host(s.from) == s.from && located[s] {
 			continue // the same node, over streams
 		}
 		why, name := foreign[s.reason], s.from
-		for _, m := range e.Members {
+		for _, m := range e.addresses[s.from] {
 			if m.Addr == s.from {
 				name = m.Name + " at " + s.from
 			}
@@ -96,8 +98,8 @@ func findForeign(e *examination) {
 // memberAt returns the member that is the source of a refusal. Of a host, that
 // is any live member there.
 func (e *examination) memberAt(from string) *swim.Peer {
-	for i := range e.Members {
-		if m := &e.Members[i]; m.Addr == from || live(m.State) && host(m.Addr) == from {
+	for _, m := range e.addresses[from] {
+		if m.Addr == from || live(m.State) {
 			return m
 		}
 	}

@@ -15,8 +15,8 @@ import (
 func TestMuteMembersAreNotShownAsBroken(t *testing.T) {
 	r := healthy()
 	r.Views, r.Silent, r.Mute = r.Views[:3], []string{"dan"}, []string{"eva"}
-	see := sightOf(r)
-	if mute, silent := see("eva", "ada"), see("dan", "ada"); mute.rank >= rankOf("ok") || mute.title != "eva is mute" || silent.title != "dan did not answer" {
+	cells := newMatrix(r).Cells
+	if mute, silent := cells[4*5], cells[3*5]; mute.Class != "mute" || mute.Title != "eva is mute" || silent.Title != "dan did not answer" {
 		t.Errorf("the mute member is %v, and the silent one %v", mute, silent)
 	}
 	if got := r.summarize(); got != "3 members answered, and all see the same cluster; 1 more is mute" {

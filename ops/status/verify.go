@@ -102,6 +102,12 @@ type verification struct {
 	anyPort   bool
 	confirmed []string // by earlier reports
 	found     map[string]node.Occupant
+	addresses addressBook
+	members   map[string]*swim.Peer
+}
+
+func newVerification(r *Report, anyPort bool, confirmed []string) *verification {
+	return &verification{Report: r, anyPort: anyPort, confirmed: confirmed, addresses: newAddressBook(r.Members), members: r.membersByName()}
 }
 
 // verify removes the refusals and conflicts from the views that have ended, and
@@ -114,7 +120,7 @@ func (s *Status) verify(ctx context.Context, r *Report) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, max(checkTime, s.node.Timing().ProbeTimeout))
 	defer cancel()
-	w := &verification{Report: r, anyPort: node.Of(s.node).AnyPort(), confirmed: s.confirmed.addrs()}
+	w := newVerification(r, node.Of(s.node).AnyPort(), s.confirmed.addrs())
 	var addrs []string
 	for _, v := range r.Views {
 		if v.Conflict != "" && v.Name != r.By && s.guest == nil {
@@ -171,11 +177,13 @@ func (w *verification) candidates(r *swim.Refusal) (addrs []string) {
 		return nil
 	}
 	addrs = slices.DeleteFunc(slices.Clone(w.confirmed), func(addr string) bool { return host(addr) != r.From })
-	for i := range w.Members {
-		m := &w.Members[i]
-		if _, port, err := net.SplitHostPort(m.Addr); err == nil && m.Name == w.By {
+	if own := w.members[w.By]; own != nil {
+		if _, port, err := net.SplitHostPort(own.Addr); err == nil {
 			addrs = append(addrs, r.From+":"+port)
-		} else if m.State == swim.Failed && host(m.Addr) == r.From {
+		}
+	}
+	for _, m := range w.addresses[r.From] {
+		if m.State == swim.Failed {
 			addrs = append(addrs, m.Addr)
 		}
 	}
@@ -184,7 +192,6 @@ func (w *verification) candidates(r *swim.Refusal) (addrs []string) {
 
 // verifyRefusals leaves the refusals in the views that still hold.
 func (w *verification) verifyRefusals() {
-	type source struct{ host, reason string }
 	located := make(map[source]bool)
 	for _, v := range w.Views {
 		for _, r := range v.Refusals {
@@ -225,10 +232,8 @@ func (w *verification) holds(v *View, r *swim.Refusal) bool {
 	}
 	// A source that could be checked before and is silent now has vanished.
 	known := slices.ContainsFunc(addrs, func(addr string) bool { return slices.Contains(w.confirmed, addr) })
-	joined := slices.ContainsFunc(w.Members, func(m swim.Peer) bool {
-		concerned := m.Addr == r.From || !hasPort(r.From) && (host(m.Addr) == r.From || m.Name == v.Name)
-		return concerned && m.State == swim.Alive && w.At.Sub(m.Since) <= age
-	})
+	isNew := func(m *swim.Peer) bool { return m != nil && m.State == swim.Alive && w.At.Sub(m.Since) <= age }
+	joined := slices.ContainsFunc(w.addresses[r.From], isNew) || !hasPort(r.From) && isNew(w.members[v.Name])
 	switch o := w.found[r.From]; {
 	case o.Closed || joined:
 		return false

@@ -70,7 +70,8 @@ func (s *Status) toDial(all []Peer) (peers []Peer) {
 	if !s.overTCP() {
 		return nil
 	}
-	targets := toPing(all, s.node.Local().Name)
+	targets := following(all, s.node.Local().Name)
+	slices.SortStableFunc(targets, func(a, b *Peer) int { return trueFirst(a.Degraded, b.Degraded) })
 	for _, p := range targets[:min(len(targets), maxDialed)] {
 		peers = append(peers, *p)
 	}

@@ -12,9 +12,9 @@ import (
 )
 
 // A tunnel with a small MTU drops long packets, and lets pings pass. So Examine
-// also sends each member a ping of the maximum size. If that is lost, long and
-// short pings in turn tell a narrow path from random loss, and pings of several
-// sizes find its limit.
+// also sends pings of the maximum size. If one is lost, long and short pings in
+// turn tell a narrow path from random loss, and pings of several sizes find its
+// limit.
 const (
 	// narrowPairs is the number of long and of short pings in each of
 	// narrowRounds.

@@ -1,7 +1,10 @@
 package status
 
 import (
+	"cmp"
 	"context"
+	"crypto/sha256"
+	"encoding/binary"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -19,9 +22,13 @@ import (
 const (
 	// pingQuestion has the name of a member to ping as its payload.
 	pingQuestion = "swim/status/ping"
-	// maxPinged is the maximum number of members that one member pings for
-	// a question.
-	maxPinged = 256
+	// shortSample is the number of members that one member pings for a
+	// question, and longSample that of those that also get a long ping. With
+	// the acks, that is about 30 kB.
+	shortSample, longSample = 128, 8
+	// maxDegraded and maxDoubted are the maximum numbers of members that are
+	// pinged in addition: with a bad link, and with fewer missed probes.
+	maxDegraded, maxDoubted = 256, 16
 	// pingTries is the number of pings to a member that does not respond.
 	pingTries = 3
 	// burstPings is the number of pings that go with the last one.
@@ -42,53 +49,115 @@ func (s *Status) pingAll(ctx context.Context, all []Peer) {
 		ctx, cancel = context.WithTimeout(ctx, available)
 		defer cancel()
 	}
-	targets := make(chan *Peer)
-	var pings sync.WaitGroup
 	var narrow atomic.Int32
+	measure := func(p *Peer) {
+		if !s.overTCP() && narrow.Load() < maxNarrow {
+			if p.Passes = s.measurePath(ctx, p); p.Passes > 0 {
+				narrow.Add(1)
+			}
+		}
+	}
+	targets, long := toPing(all, s.node.Local().Name, sampleSize(s.guest != nil))
+	unmeasured := make([]*Peer, len(targets))
+	inParallel(targets, func(i int, p *Peer) {
+		switch {
+		case !s.pingPeer(ctx, p, timeout):
+		case long[p]:
+			measure(p)
+		default:
+			unmeasured[i] = p
+		}
+	})
+	if narrow.Load() > 0 { // the other narrow paths tell which end is the cause
+		inParallel(slices.DeleteFunc(unmeasured, func(p *Peer) bool { return p == nil }), func(_ int, p *Peer) { measure(p) })
+	}
+}
+
+// inParallel calls f for all peers in their order, for up to parallelPings at
+// the same time.
+func inParallel(peers []*Peer, f func(i int, p *Peer)) {
+	var (
+		calls sync.WaitGroup
+		taken atomic.Int32
+	)
 	for range parallelPings {
-		pings.Go(func() {
-			for p := range targets {
-				if s.pingPeer(ctx, p, timeout) && !s.overTCP() && narrow.Load() < maxNarrow {
-					if p.Passes = s.measurePath(ctx, p); p.Passes > 0 {
-						narrow.Add(1)
-					}
-				}
+		calls.Go(func() {
+			for i := int(taken.Add(1)) - 1; i < len(peers); i = int(taken.Add(1)) - 1 {
+				f(i, peers[i])
 			}
 		})
 	}
-	for _, p := range toPing(all, s.node.Local().Name) {
-		targets <- p
-	}
-	close(targets)
-	pings.Wait()
+	calls.Wait()
 }
 
-// toPing returns the live members that the member self pings, those with a bad
-// link first. In a large cluster, these are the ones that follow it by name. So
-// the members of a cluster of up to 2*maxPinged ping each other in at least one
-// direction, which tests both.
-func toPing(all []Peer, self string) (targets []*Peer) {
+// sampleSize returns the number of members that one member pings. A guest sends
+// no long pings, and mute members send none at all.
+func sampleSize(guest bool) int {
+	if guest {
+		return 2 * shortSample
+	}
+	return shortSample
+}
+
+// following returns the live members in the order of their names, beginning
+// after self.
+func following(all []Peer, self string) (peers []*Peer) {
 	for i := range all {
 		if live(all[i].State) {
-			targets = append(targets, &all[i])
+			peers = append(peers, &all[i])
 		}
 	}
-	order := func(p *Peer) int {
-		switch {
-		case p.Degraded:
-			return 0
-		case p.Name > self:
-			return 1
-		}
-		return 2
-	}
-	slices.SortFunc(targets, func(a, b *Peer) int {
-		if d := order(a) - order(b); d != 0 {
-			return d
-		}
-		return strings.Compare(a.Name, b.Name)
+	slices.SortFunc(peers, func(a, b *Peer) int {
+		return cmp.Or(trueFirst(a.Name > self, b.Name > self), strings.Compare(a.Name, b.Name))
 	})
-	return targets[:min(len(targets), maxPinged)]
+	return peers
+}
+
+// toPing returns the members that the member self pings, those with a bad link
+// first, and the set of those that also get a long ping. Up to maxPeers, both
+// are all live members.
+//
+// Beyond that, the sample comes from the half of the members that follows self.
+// A ping tests both directions, so that covers all links among 2*size+1 members.
+// The sample begins with the next member: these pings form a ring, which enters
+// and leaves each group of members. A hash chooses the rest, since similar names
+// often share a rack. Unlike a random choice, it finds a fault again until that
+// is repaired.
+func toPing(all []Peer, self string, size int) (targets []*Peer, long map[*Peer]bool) {
+	peers := following(all, self)
+	targets, measured := peers, peers
+	if len(peers) > maxPeers {
+		targets = slices.Clone(peers[:min(len(peers), max(size, (len(peers)+1)/2))])
+		hash := make(map[*Peer]uint64, len(targets))
+		for _, p := range targets {
+			sum := sha256.Sum256([]byte(self + " " + p.Name))
+			hash[p] = binary.BigEndian.Uint64(sum[:])
+		}
+		slices.SortFunc(targets[1:], func(a, b *Peer) int { return cmp.Compare(hash[a], hash[b]) })
+		targets = targets[:min(len(targets), size)]
+		measured = targets[:longSample]
+		targets = append(targets, doubted(peers, setOf(targets))...)
+	}
+	long = setOf(measured)
+	slices.SortStableFunc(targets, func(a, b *Peer) int { return trueFirst(a.Degraded, b.Degraded) })
+	return targets, long
+}
+
+// doubted returns the peers outside of a sample that have missed the most
+// probes.
+func doubted(peers []*Peer, sample map[*Peer]bool) []*Peer {
+	var degraded, missed []*Peer
+	for _, p := range peers {
+		switch {
+		case sample[p]:
+		case p.Degraded:
+			degraded = append(degraded, p)
+		case p.Direct < p.Probed:
+			missed = append(missed, p)
+		}
+	}
+	slices.SortStableFunc(missed, func(a, b *Peer) int { return cmp.Compare(b.Probed-b.Direct, a.Probed-a.Direct) })
+	return append(degraded[:min(len(degraded), maxDegraded)], missed[:min(len(missed), maxDoubted)]...)
 }
 
 // pingPeer updates the state of the link to one member, and reports whether

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -75,7 +76,8 @@ func (r *Report) OK() bool {
 }
 
 // Report asks all members for their views. It waits 2 seconds for slow ones,
-// and returns a report of the last 5 seconds if there is one.
+// or 3 among more than 65 members, and returns a report of the last 5 seconds if
+// there is one.
 func (s *Status) Report(ctx context.Context) (*Report, error) {
 	s.asking.Lock()
 	defer s.asking.Unlock()
@@ -90,9 +92,10 @@ func (s *Status) Report(ctx context.Context) (*Report, error) {
 	return r, err
 }
 
-// Examine is like Report, but lets each member ping all others first, and asks
+// Examine is like Report, but lets the members ping each other first, and asks
 // again while views differ because something has just changed. wait is the
-// maximum time to wait for the members each time.
+// maximum time to wait for the members each time. Among more than 65 members,
+// each pings a sample.
 //
 // Each member also sends long pings, writes its snapshot and looks up its
 // seeds. This node opens a stream to each refused node, and to the 16 latest
@@ -143,31 +146,59 @@ func (s *Status) ask(ctx context.Context, request viewRequest, wait time.Duratio
 	return r, nil
 }
 
-// collect asks the members for their views. The answers also take other ways,
-// in case the link to a member is the problem.
+// collect asks the members for their views. The answers also travel through
+// relays, in case the link to a member is the problem. That triples them, so a
+// large cluster is first asked without relays, unless the members would have to
+// repeat their pings.
 func (s *Status) collect(ctx context.Context, request viewRequest, wait time.Duration, r *Report) error {
-	ctx, cancel := context.WithTimeout(ctx, wait)
-	defer cancel()
 	// The members send their answers to the later of two processes with one
 	// name.
 	if s.queries == nil || node.Of(s.node).Replaced() {
+		ctx, cancel := context.WithTimeout(ctx, wait)
+		defer cancel()
 		r.Views = append(r.Views, s.view(ctx, request))
 		return nil
 	}
+	relayed := []query.Option{query.Relays(2)}
+	if stats := s.node.Stats(); request.Ping || stats.Alive+stats.Suspect-1 <= maxPeers {
+		return s.askViews(ctx, request, wait, r, nil, relayed...)
+	}
+	if err := s.askViews(ctx, request, wait/2, r, nil); err != nil || len(r.Silent) == 0 {
+		return err
+	}
+	if len(r.Silent) <= maxPeers { // all members receive these names
+		relayed = append(relayed, query.To(r.Silent...))
+	}
+	missing := setOf(r.Silent)
+	r.Silent, r.declined = nil, make(map[string]error)
+	err := s.askViews(ctx, request, wait, r, missing, relayed...)
+	r.Silent = slices.AppendSeq(r.Silent, maps.Keys(missing)) // they have failed or left meanwhile
+	return err
+}
+
+// askViews adds the answers to one question to r. Unless missing is nil, it only
+// adds those of its members, and removes them from it.
+func (s *Status) askViews(ctx context.Context, request viewRequest, wait time.Duration, r *Report, missing map[string]bool, options ...query.Option) error {
+	ctx, cancel := context.WithTimeout(ctx, wait)
+	defer cancel()
 	question, err := json.Marshal(request)
 	if err != nil {
 		return err
 	}
-	for answer := range s.queries.Ask(ctx, viewQuestion, question, query.Relays(2)) {
-		err := answer.Err
-		if err != nil && answer.From.Name == "" {
+	for answer := range s.queries.Ask(ctx, viewQuestion, question, options...) {
+		err, name := answer.Err, answer.From.Name
+		if err != nil && name == "" {
 			return err
 		}
+		if missing != nil && !missing[name] {
+			continue
+		}
+		delete(missing, name)
 		v := &View{Timing: s.node.Timing()} // for the fields that an earlier version does not have
-		if err == nil && (v.read(answer.Payload) != nil || v.Name != answer.From.Name) {
+		if err == nil && (v.read(answer.Payload) != nil || v.Name != name) {
 			err = errBadView
 		}
-		r.addAnswer(answer.From.Name, v, err)
+		r.addAnswer(name, v, err)
 	}
 	return nil
 }
@@ -269,10 +300,10 @@ func counted(n int, noun string) string {
 	return fmt.Sprintf("%d %ss", n, noun)
 }
 
-func setOf(names []string) map[string]bool {
-	set := make(map[string]bool, len(names))
-	for _, name := range names {
-		set[name] = true
+func setOf[T comparable](all []T) map[T]bool {
+	set := make(map[T]bool, len(all))
+	for _, element := range all {
+		set[element] = true
 	}
 	return set
 }

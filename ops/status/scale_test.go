@@ -71,6 +71,10 @@ var crowds = map[string]func(*Report){
 		r.listNext(parallelPings-1, Peer{State: swim.Alive, Degraded: true})
 		r.Views[0].Peers = nil
 	},
+	"bad hosts": func(r *Report) {
+		r.pinged, r.overTCP = true, true
+		r.listNext(maxPeers, Peer{State: swim.Alive, Degraded: true})
+	},
 	"narrow": func(r *Report) { r.listNext(maxDialed, Peer{State: swim.Alive, Narrow: true, StreamsBlocked: true}) },
 	"views": func(r *Report) {
 		for _, v := range r.Views {

@@ -102,8 +102,8 @@ type Peer struct {
 
 // viewRequest is the payload of a viewQuestion.
 type viewRequest struct {
-	// Ping requests that the member pings all others now, so that a link
-	// shows that broke a moment ago.
+	// Ping requests that the member pings others now, so that a link shows
+	// that broke a moment ago.
 	Ping bool `json:"ping,omitempty"`
 }
 

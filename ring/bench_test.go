@@ -7,7 +7,7 @@ import (
 	"github.com/swim-go/swim"
 )
 
-var benchSizes = []int{10, 100, 1000}
+var benchSizes = []int{10, 100, 1000, 10_000}
 
 func keys(n int) []string {
 	list := make([]string, n)
@@ -43,10 +43,28 @@ func BenchmarkJoinLeave(b *testing.B) {
 	for _, n := range benchSizes {
 		b.Run(fmt.Sprint(n), func(b *testing.B) {
 			r := newFake(Options{}, cluster(n)...)
+			without := r.Snapshot().Members()
+			r.add(swim.Member{Name: "joiner"})
+			with := r.Snapshot().Members()
 			b.ReportAllocs()
 			for b.Loop() {
-				r.add(swim.Member{Name: "joiner"})
-				r.remove("joiner")
+				r.update(without)
+				r.update(with)
+			}
+		})
+	}
+}
+
+// BenchmarkReplace measures the cost of replacing a part of 1,000 members at
+// once. BenchmarkBuild is its limit.
+func BenchmarkReplace(b *testing.B) {
+	for _, n := range []int{10, 100, 500, 1000} {
+		b.Run(fmt.Sprint(n), func(b *testing.B) {
+			s := newFake(Options{}, cluster(1000)...).Snapshot()
+			members := newFake(Options{}, cluster(1000 + n)[n:]...).Snapshot().Members()
+			b.ReportAllocs()
+			for b.Loop() {
+				s.next(members, new(Options))
 			}
 		})
 	}

@@ -2,7 +2,6 @@ package ring
 
 import (
 	"fmt"
-	"slices"
 	"testing"
 )
 
@@ -74,15 +73,14 @@ type placed func(seed, n int) placement
 
 func pointsPlaced(points int) placed {
 	return func(seed, n int) placement {
-		var stops []stop
+		var marks []mark
 		for i, m := range named(seed, n) {
 			for p := range points {
-				stops = append(stops, stop{point(hash(m.Name), p), uint32(i)})
+				marks = append(marks, mark{point(hash(m.Name), p), uint32(i)})
 			}
 		}
-		slices.SortFunc(stops, compare)
-		c := new(circle).redraw(nil, stops, n)
-		return func(h uint64) int { return int(c.owners[c.find(h)]) }
+		c := circleOf(marks)
+		return func(h uint64) int { return int(c.owner(c.find(h))) }
 	}
 }
 

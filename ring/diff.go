@@ -16,9 +16,6 @@ func (r Range) Contains(key string) bool { return r.contains(hash(key)) }
 
 func (r Range) contains(h uint64) bool { return r.First <= h && h <= r.Last }
 
-// fraction returns the part of all hashes that is in r.
-func (r Range) fraction() float64 { return (float64(r.Last-r.First) + 1) / (1 << 64) }
-
 // Move is a range of keys that a member has to get.
 type Move struct {
 	Range
@@ -32,16 +29,20 @@ type Move struct {
 // keys.
 func Diff(before, after *Snapshot, copies int) iter.Seq[Move] {
 	return func(yield func(Move) bool) {
-		if before.sameKeys(after) {
+		if copies <= 0 || before.sameKeys(after) {
 			return
 		}
 		d := difference{before: before, after: after, copies: copies, now: before.survivors(after)}
-		for r, at := range arcs(&before.circle, &after.circle) {
-			if !d.extend(r, at, yield) {
+		for part := range d.changed() {
+			for r, at := range ranges(&before.circle, &after.circle, part) {
+				if !d.extend(r, at, yield) {
+					return
+				}
+			}
+			if !d.flush(yield) {
 				return
 			}
 		}
-		d.flush(yield)
 	}
 }
 
@@ -66,25 +67,71 @@ type move struct {
 // process has ended.
 func (s *Snapshot) survivors(after *Snapshot) []int {
 	now := make([]int, len(s.members))
-	for i, m := range s.members {
-		now[i] = -1
-		if j, ok := after.index(m.Name); ok && after.members[j].Epoch == m.Epoch {
-			now[i] = j
+	for i, j := range pairs(s.members, after.members) {
+		if now[i] = j; j >= 0 && after.members[j].Epoch != s.members[i].Epoch {
+			now[i] = -1
 		}
 	}
 	return now
 }
 
+// changed iterates over ranges outside of which no key moves, in order and with
+// gaps between them. A key stays if the points of all its copies are in arcs
+// that both snapshots share, and no owner in these arcs was restarted.
+func (d *difference) changed() iter.Seq[Range] {
+	return func(yield func(Range) bool) {
+		before, after := d.before, d.after
+		if len(before.arcs) != len(after.arcs) || before.points == 0 {
+			yield(Range{0, math.MaxUint64})
+			return
+		}
+		ended := make([]bool, len(before.arcs))
+		for i, now := range d.now {
+			if now < 0 {
+				for point := range before.pointsOf(i) {
+					ended[point>>before.shift] = true
+				}
+			}
+		}
+		first := uint64(0) // of the next range
+		for from, to := 0, 0; from < len(ended); from = to + 1 {
+			for to = from; to < len(ended) && !ended[to] && before.arcs[to] == after.arcs[to]; {
+				to++
+			}
+			last, ok := d.lastWithin(before.arcs[from:to])
+			if !ok {
+				continue
+			}
+			if from > 0 && !yield(Range{first, before.span(from).First - 1}) || last == math.MaxUint64 {
+				return
+			}
+			first = last + 1
+		}
+		yield(Range{first, math.MaxUint64})
+	}
+}
+
+// lastWithin returns the last hash whose copies all have their points in the
+// given consecutive arcs, or false if there is none.
+func (d *difference) lastWithin(arcs []*arc) (uint64, bool) {
+	d.had = d.had[:0]
+	for _, a := range slices.Backward(arcs) {
+		for _, s := range slices.Backward(a.stops) {
+			if !slices.Contains(d.had, s.owner) {
+				if d.had = append(d.had, s.owner); len(d.had) == d.copies {
+					return s.point(), true
+				}
+			}
+		}
+	}
+	return 0, false
+}
+
 // extend adds the next range, in which the owners do not change. It yields the
 // moves that end before it.
-func (d *difference) extend(r Range, at [2]int, yield func(Move) bool) bool {
-	d.had, d.has = d.had[:0], d.has[:0]
-	if at[0] >= 0 {
-		d.had = d.before.holders(d.had, at[0], min(d.copies, d.before.owning))
-	}
-	if at[1] >= 0 {
-		d.has = d.after.holders(d.has, at[1], min(d.copies, d.after.owning))
-	}
+func (d *difference) extend(r Range, at *[2]walk, yield func(Move) bool) bool {
+	d.had = d.before.holders(d.had[:0], at[0].at, min(d.copies, d.before.owning))
+	d.has = d.after.holders(d.has[:0], at[1].at, min(d.copies, d.after.owning))
 	d.moves = d.moves[:0]
 	from := -1
 	for _, owner := range slices.Backward(d.had) {
@@ -109,13 +156,15 @@ func (d *difference) extend(r Range, at [2]int, yield func(Move) bool) bool {
 	return true
 }
 
-// flush yields the moves that reach the end.
-func (d *difference) flush(yield func(Move) bool) {
+// flush yields the moves that reach the end of the last range.
+func (d *difference) flush(yield func(Move) bool) bool {
 	for _, o := range d.open {
 		if !yield(d.move(o)) {
-			return
+			return false
 		}
 	}
+	d.open = d.open[:0]
+	return true
 }
 
 func (d *difference) move(m move) Move {
@@ -126,20 +175,19 @@ func (d *difference) move(m move) Move {
 	return move
 }
 
-// arcs iterates over the ranges between the points of two circles, in order. at
-// has the point that owns each range in either circle, or -1 if the circle is
-// empty.
-func arcs(a, b *circle) iter.Seq2[Range, [2]int] {
-	return func(yield func(r Range, at [2]int) bool) {
-		x, y := walk{circle: a}, walk{circle: b}
-		for first := uint64(0); ; {
-			lastX, i := x.at(first)
-			lastY, j := y.at(first)
-			last := min(lastX, lastY)
-			if !yield(Range{first, last}, [2]int{i, j}) || last == math.MaxUint64 {
+// ranges divides part at the points of two circles, and iterates over the
+// pieces in order. at has the point that owns each piece in either circle.
+func ranges(a, b *circle, part Range) iter.Seq2[Range, *[2]walk] {
+	return func(yield func(r Range, at *[2]walk) bool) {
+		at := [2]walk{a.walkFrom(part.First), b.walkFrom(part.First)}
+		for first := part.First; ; {
+			last := min(at[0].last, at[1].last, part.Last)
+			if !yield(Range{first, last}, &at) || last == part.Last {
 				return
 			}
 			first = last + 1
+			at[0].moveTo(first)
+			at[1].moveTo(first)
 		}
 	}
 }

@@ -13,15 +13,15 @@ import (
 var drawings int
 
 // drawn returns a snapshot of the members a, b and so on with the given points.
-func drawn(stops ...stop) *Snapshot {
+func drawn(marks ...mark) *Snapshot {
 	s := new(Snapshot)
-	for _, stop := range stops {
-		for len(s.members) <= int(stop.owner) {
+	for _, m := range marks {
+		for len(s.members) <= int(m.owner) {
 			s.members = append(s.members, swim.Member{Name: string(rune('a' + len(s.members)))})
 			s.weights = append(s.weights, 1)
 		}
 	}
-	s.circle = new(circle).redraw(nil, stops, len(s.members))
+	s.circle = circleOf(marks)
 	drawings++
 	s.perUnit = drawings // differs, so that Diff looks at the points
 	return s
@@ -46,27 +46,27 @@ func text(moves []Move) string {
 // A table of small rings. 999 is the end of the ring.
 func TestDiff(t *testing.T) {
 	const top = math.MaxUint64
-	two := drawn(stop{5, 0}, stop{9, 1})
-	three := drawn(stop{5, 0}, stop{9, 1}, stop{20, 2})
+	two := drawn(mark{5, 0}, mark{9, 1})
+	three := drawn(mark{5, 0}, mark{9, 1}, mark{20, 2})
 	for _, c := range []struct {
 		before, after *Snapshot
 		copies        int
 		want          string
 	}{
 		{drawn(), drawn(), 1, ""},
-		{drawn(), drawn(stop{5, 0}), 1, "0-999:>a "},
-		{drawn(stop{5, 0}), drawn(), 1, ""}, // there is no member to get the keys
-		{drawn(stop{5, 0}), drawn(stop{5, 0}), 1, ""},
-		{drawn(stop{5, 0}), drawn(stop{9, 0}), 1, ""},
-		{two, drawn(stop{5, 0}), 1, "6-9:>a "}, // b is gone, and its keys with it
-		{drawn(stop{9, 0}), drawn(stop{5, 1}, stop{9, 0}), 1, "0-5:a>b 10-999:a>b "},
-		{two, drawn(stop{5, 1}, stop{9, 0}), 1, "0-5:a>b 6-9:b>a 10-999:a>b "},
-		{drawn(stop{5, 0}, stop{9, 1}, stop{20, 0}), drawn(stop{5, 0}, stop{7, 0}, stop{20, 0}), 1, "6-9:>a "},
-		{drawn(stop{9, 0}), drawn(stop{0, 1}, stop{9, 0}, stop{top, 0}), 1, "0-0:a>b "},
-		{drawn(stop{5, 0}, stop{5, 1}), drawn(stop{5, 0}), 1, ""}, // b had no keys
-		{drawn(stop{5, 0}, stop{top, 1}), drawn(stop{5, 0}), 1, "6-999:>a "},
+		{drawn(), drawn(mark{5, 0}), 1, "0-999:>a "},
+		{drawn(mark{5, 0}), drawn(), 1, ""}, // there is no member to get the keys
+		{drawn(mark{5, 0}), drawn(mark{5, 0}), 1, ""},
+		{drawn(mark{5, 0}), drawn(mark{9, 0}), 1, ""},
+		{two, drawn(mark{5, 0}), 1, "6-9:>a "}, // b is gone, and its keys with it
+		{drawn(mark{9, 0}), drawn(mark{5, 1}, mark{9, 0}), 1, "0-5:a>b 10-999:a>b "},
+		{two, drawn(mark{5, 1}, mark{9, 0}), 1, "0-5:a>b 6-9:b>a 10-999:a>b "},
+		{drawn(mark{5, 0}, mark{9, 1}, mark{20, 0}), drawn(mark{5, 0}, mark{7, 0}, mark{20, 0}), 1, "6-9:>a "},
+		{drawn(mark{9, 0}), drawn(mark{0, 1}, mark{9, 0}, mark{top, 0}), 1, "0-0:a>b "},
+		{drawn(mark{5, 0}, mark{5, 1}), drawn(mark{5, 0}), 1, ""}, // b had no keys
+		{drawn(mark{5, 0}, mark{top, 1}), drawn(mark{5, 0}), 1, "6-999:>a "},
 
-		{two, drawn(stop{5, 0}), 2, ""}, // a has copies of all keys
+		{two, drawn(mark{5, 0}), 2, ""}, // a has copies of all keys
 		{three, two, 2, "6-9:b>a 10-20:a>b "},
 		{two, three, 2, "6-9:b>c 10-20:a>c "},
 		{three, two, 3, ""},
@@ -79,7 +79,7 @@ func TestDiff(t *testing.T) {
 		{two, restarted(restarted(two, 0), 1), 2, "0-999:>a 0-999:>b "},
 	} {
 		if got := text(slices.Collect(Diff(c.before, c.after, c.copies))); got != c.want {
-			t.Errorf("%d copies, from %v %v to %v %v: %q, want %q", c.copies, c.before.points, c.before.owners, c.after.points, c.after.owners, got, c.want)
+			t.Errorf("%d copies, from %v to %v: %q, want %q", c.copies, c.before.marks(), c.after.marks(), got, c.want)
 		}
 	}
 	for range Diff(two, three, 2) {
@@ -115,9 +115,9 @@ func TestDiffHasAllMoves(t *testing.T) {
 			for range 50 {
 				hashes = append(hashes, rng.Uint64())
 			}
-			if len(after.points) > 0 {
+			if marks := after.marks(); len(marks) > 0 {
 				for range 30 {
-					p := after.points[rng.IntN(len(after.points))]
+					p := marks[rng.IntN(len(marks))].point
 					hashes = append(hashes, p-1, p, p+1)
 				}
 			}
@@ -132,7 +132,7 @@ func TestDiffHasAllMoves(t *testing.T) {
 
 // keepers returns the members that keep the copies of a hash.
 func keepers(s *Snapshot, h uint64, copies int) (members []swim.Member) {
-	if len(s.points) > 0 {
+	if s.points > 0 {
 		for _, owner := range s.holders(nil, s.find(h), min(copies, s.owning)) {
 			members = append(members, s.members[owner])
 		}

@@ -2,6 +2,7 @@ package ring
 
 import (
 	"fmt"
+	"math"
 	"slices"
 	"testing"
 
@@ -9,12 +10,17 @@ import (
 	"github.com/swim-go/swim/internal/test/testenv"
 )
 
+var everything = Range{0, math.MaxUint64}
+
+// fraction returns the part of all hashes that is in r.
+func (r Range) fraction() float64 { return (float64(r.Last-r.First) + 1) / (1 << 64) }
+
 // imbalance returns the share of the member that owns most, as a multiple of
 // the mean.
 func imbalance(s *Snapshot) float64 {
 	owned := make([]float64, len(s.members))
-	for r, at := range arcs(&s.circle, new(circle)) {
-		owned[s.owners[at[0]]] += r.fraction()
+	for r, at := range ranges(&s.circle, new(circle), everything) {
+		owned[s.owner(at[0].at)] += r.fraction()
 	}
 	return slices.Max(owned) * float64(len(owned))
 }
@@ -46,8 +52,8 @@ func TestBalance(t *testing.T) {
 // owns.
 func misplaced(before, after *Snapshot, name string) string {
 	moved := 0.0
-	for r, at := range arcs(&before.circle, &after.circle) {
-		from, to := before.members[before.owners[at[0]]].Name, after.members[after.owners[at[1]]].Name
+	for r, at := range ranges(&before.circle, &after.circle, everything) {
+		from, to := before.members[before.owner(at[0].at)].Name, after.members[after.owner(at[1].at)].Name
 		if from == to {
 			continue
 		}

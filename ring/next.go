@@ -1,6 +1,7 @@
 package ring
 
 import (
+	"iter"
 	"slices"
 
 	"github.com/swim-go/swim"
@@ -12,7 +13,7 @@ const (
 	// each change costs more: BenchmarkChoice has the numbers.
 	pointsPerUnit = 256
 	// maxPoints is the maximum number of points on a ring, those of 65,536
-	// members of weight 1. They take 270 MB. With more members or weights,
+	// members of weight 1. They take 230 MB. With more members or weights,
 	// each unit has fewer points.
 	maxPoints = 1 << 24
 )
@@ -25,26 +26,41 @@ func (s *Snapshot) next(members []swim.Member, o *Options) *Snapshot {
 		return s
 	}
 	next := newSnapshot()
-	next.members, next.weights = members, make([]int, len(members))
-	was := make([]int, len(members)) // the position of each member in s, or -1
+	next.members, next.weights = members, make([]uint8, len(members))
+	was := make([]int32, len(members)) // the position of each member in s, or -1
 	total := 0
-	for i, old := 0, 0; i < len(members); i++ {
-		for old < len(s.members) && s.members[old].Name < members[i].Name {
-			old++
+	for i, old := range pairs(members, s.members) {
+		if was[i] = int32(old); old >= 0 && s.members[old] == members[i] {
+			next.weights[i] = s.weights[old]
+		} else {
+			next.weights[i] = uint8(o.weight(members[i]))
 		}
-		switch known := old < len(s.members) && s.members[old].Name == members[i].Name; {
-		case known && s.members[old] == members[i]:
-			was[i], next.weights[i] = old, s.weights[old]
-		case known:
-			was[i], next.weights[i] = old, o.weight(members[i])
-		default:
-			was[i], next.weights[i] = -1, o.weight(members[i])
-		}
-		total += next.weights[i]
+		total += int(next.weights[i])
 	}
 	next.perUnit = perUnit(total)
 	next.draw(s, was)
 	return next
+}
+
+// pairs iterates over the positions of the members in a, each with the position
+// of the same name in b, or -1. Both lists are sorted by name.
+func pairs(a, b []swim.Member) iter.Seq2[int, int] {
+	return func(yield func(i, j int) bool) {
+		j := 0
+		for i := range a {
+			// Most names are equal, which is the quicker test.
+			for j < len(b) && b[j].Name != a[i].Name && b[j].Name < a[i].Name {
+				j++
+			}
+			same := -1
+			if j < len(b) && b[j].Name == a[i].Name {
+				same, j = j, j+1
+			}
+			if !yield(i, same) {
+				return
+			}
+		}
+	}
 }
 
 // perUnit returns the number of points for each unit of weight, so that there
@@ -58,44 +74,67 @@ func perUnit(weights int) int {
 	return points
 }
 
-// draw makes the circle of s out of that of old. Members keep their points if
-// the number has not changed.
-func (s *Snapshot) draw(old *Snapshot, was []int) {
-	place := make([]int, len(old.members)) // of the owners in old, or -1
-	for i := range place {
-		place[i] = -1
-	}
-	var fresh []stop
-	owning := 0
-	for i, m := range s.members {
-		points := s.weights[i] * s.perUnit
-		if points > 0 {
-			owning++
-		}
-		if was[i] >= 0 && points == old.weights[was[i]]*old.perUnit {
-			place[was[i]] = i
-			continue
-		}
-		name := hash(m.Name)
-		fresh = slices.Grow(fresh, points)
-		for p := range points {
-			fresh = append(fresh, stop{point(name, p), uint32(i)})
+// count returns the number of points of the member at position i.
+func (s *Snapshot) count(i int) int { return int(s.weights[i]) * s.perUnit }
+
+// pointsOf iterates over the points of the member at position i.
+func (s *Snapshot) pointsOf(i int) iter.Seq[uint64] {
+	return func(yield func(uint64) bool) {
+		name := hash(s.members[i].Name)
+		for p := range s.count(i) {
+			if !yield(point(name, p)) {
+				return
+			}
 		}
 	}
-	if len(fresh) == 0 && inPlace(place) {
-		s.circle = old.circle
-		return
-	}
-	slices.SortFunc(fresh, compare)
-	s.circle = old.redraw(place, fresh, owning)
 }
 
-// inPlace reports whether all members keep their position.
-func inPlace(place []int) bool {
-	for i, to := range place {
-		if to != i {
-			return false
+// draw makes the circle of s out of that of old. was has the position of each
+// member in old, or -1.
+//
+// A member keeps its number and its points if it has as many points as before.
+// The others get the lowest free numbers. Numbers stay below twice the number
+// of members, so a ring that has shrunk does not pay for its former size.
+func (s *Snapshot) draw(old *Snapshot, was []int32) {
+	s.numbers = make([]uint32, len(s.members))
+	s.positions = make([]uint32, max(len(s.members), min(len(old.positions), 2*len(s.members))))
+	free := slices.Repeat([]bool{true}, max(len(s.positions), len(old.positions)))
+	var drawn []int // the members with new points
+	kept := 0
+	for i, from := range was {
+		if s.points += s.count(i); s.count(i) > 0 {
+			s.owning++
+		}
+		if from < 0 || s.count(i) != old.count(int(from)) || int(old.numbers[from]) >= len(s.positions) {
+			drawn = append(drawn, i)
+			continue
+		}
+		number := old.numbers[from]
+		s.numbers[i], s.positions[number], free[number] = number, uint32(i), false
+		kept += s.count(i)
+	}
+	fresh := make([]stop, 0, s.points-kept)
+	number := uint32(0)
+	for _, i := range drawn {
+		for !free[number] {
+			number++
+		}
+		s.numbers[i], s.positions[number] = number, uint32(i)
+		for point := range s.pointsOf(i) {
+			fresh = append(fresh, newStop(point, number))
+		}
+		number++
+	}
+	lost := func(yield func(uint64) bool) {
+		for i, number := range old.numbers {
+			if free[number] {
+				for point := range old.pointsOf(i) {
+					if !yield(point) {
+						return
+					}
+				}
+			}
 		}
 	}
-	return true
+	s.redraw(&old.circle, free, lost, fresh)
 }

@@ -57,13 +57,13 @@ func TestOwners(t *testing.T) {
 // ring and for points at the same position.
 func TestFind(t *testing.T) {
 	const top = ^uint64(0)
-	many := make([]stop, 1000)
+	many := make([]mark, 1000)
 	rng := seeded(1)
 	for i := range many {
-		many[i] = stop{rng.Uint64() >> rng.IntN(64), uint32(i)}
+		many[i] = mark{rng.Uint64() >> rng.IntN(64), uint32(i)}
 	}
-	slices.SortFunc(many, compare)
-	for _, stops := range [][]stop{
+	slices.SortFunc(many, byPoint)
+	for _, stops := range [][]mark{
 		{{5, 0}},
 		{{0, 0}},
 		{{top, 0}},
@@ -72,32 +72,21 @@ func TestFind(t *testing.T) {
 		{{1 << 63, 0}, {1<<63 + 1, 1}, {1<<63 + 2, 0}},
 		many,
 	} {
-		c := new(circle).redraw(nil, stops, 1)
+		c := circleOf(stops)
 		hashes := []uint64{0, 1, top, top - 1, 1 << 63, 1<<63 - 1}
 		for _, s := range stops {
 			hashes = append(hashes, s.point-1, s.point, s.point+1)
 		}
 		for _, hash := range hashes {
-			want := slices.IndexFunc(stops, func(s stop) bool { return s.point >= hash })
-			if got := c.find(hash); got != max(want, 0) {
-				t.Fatalf("find(%d) returned %d of %d points from %d on, want %d", hash, got, len(stops), stops[0].point, want)
+			want := slices.IndexFunc(stops, func(s mark) bool { return s.point >= hash })
+			want = max(want, 0)
+			at := c.find(hash)
+			if got := (mark{at.point(), c.owner(at)}); got != stops[want] {
+				t.Fatalf("find(%d) returned %v of %d points, want %v", hash, got, len(stops), stops[want])
 			}
-		}
-	}
-}
-
-// Points at the same position are ordered by name, whatever the order in which
-// they were drawn.
-func TestCoincidingPoints(t *testing.T) {
-	stops := []stop{{3, 0}, {3, 1}, {3, 2}}
-	for _, order := range [][]int{{0, 1, 2}, {2, 1, 0}, {1, 2, 0}} {
-		c := new(circle)
-		for n, i := range order {
-			place := []int{0, 1, 2}
-			*c = c.redraw(place, stops[i:i+1], n+1)
-		}
-		if c.owners[c.find(2)] != 0 || c.owners[c.find(3)] != 0 || c.owners[c.find(4)] != 0 {
-			t.Errorf("drawn in the order %v: owners %v", order, c.owners)
+			if got, want := c.preceding(at).point(), stops[(want+len(stops)-1)%len(stops)].point; got != want {
+				t.Fatalf("the point before %d is %d, want %d", at.point(), got, want)
+			}
 		}
 	}
 }

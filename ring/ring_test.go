@@ -100,7 +100,7 @@ func TestMembersChange(t *testing.T) {
 		if got, ok := after.Owner("key"); !ok || got != next {
 			t.Errorf("the owner is %+v, want %+v", got, next)
 		}
-		if before == after || &before.points[0] != &after.points[0] {
+		if before == after || &before.arcs[0] != &after.arcs[0] {
 			t.Errorf("%+v: want a new snapshot with the old points", next)
 		}
 	}
@@ -139,8 +139,7 @@ func TestHistoryDoesNotMatter(t *testing.T) {
 			r.change()
 			got, want := r.Snapshot(), newFake(options, slices.Collect(maps.Values(r.members))...).Snapshot()
 			if !slices.Equal(got.members, want.members) || !slices.Equal(got.weights, want.weights) ||
-				!slices.Equal(got.points, want.points) || !slices.Equal(got.owners, want.owners) ||
-				!slices.Equal(got.starts, want.starts) || got.shift != want.shift || got.owning != want.owning {
+				!slices.Equal(got.marks(), want.marks()) || got.owning != want.owning {
 				t.Fatalf("seed %d, step %d: %v after a history, %v without", seed, step, names(got.members), names(want.members))
 			}
 		}
@@ -191,7 +190,7 @@ func TestWeights(t *testing.T) {
 		t.Errorf("%d owners, want the 4 with a weight", got)
 	}
 	r.add(weighing("node-5", 1_000_000))
-	if got := len(r.Snapshot().points); got != (60+maxWeight)*pointsPerUnit {
+	if got := len(r.Snapshot().marks()); got != (60+maxWeight)*pointsPerUnit {
 		t.Errorf("%d points with a member of weight 1,000,000", got)
 	}
 	r.add(weighing("node-5", 0))
@@ -210,11 +209,11 @@ func TestMaxPoints(t *testing.T) {
 	}
 	// With another number of points, all are drawn again.
 	few := newSnapshot()
-	few.members, few.weights, few.perUnit = cluster(3), []int{1, 1, 1}, 128
-	few.draw(newSnapshot(), []int{-1, -1, -1})
+	few.members, few.weights, few.perUnit = cluster(3), []uint8{1, 1, 1}, 128
+	few.draw(newSnapshot(), []int32{-1, -1, -1})
 	got, want := few.next(cluster(4), new(Options)), newFake(Options{}, cluster(4)...).Snapshot()
-	if len(few.points) != 3*128 || !slices.Equal(got.points, want.points) || !slices.Equal(got.owners, want.owners) {
-		t.Errorf("%d points after %d, want the %d of a new ring", len(got.points), len(few.points), len(want.points))
+	if len(few.marks()) != 3*128 || !slices.Equal(got.marks(), want.marks()) {
+		t.Errorf("%d points after %d, want the %d of a new ring", got.points, few.points, want.points)
 	}
 	if few.sameKeys(got) {
 		t.Error("the points have changed, but not the keys")

@@ -11,7 +11,8 @@ import (
 // Snapshot is a ring at one moment. It never changes.
 type Snapshot struct {
 	members []swim.Member // sorted by name
-	weights []int         // of members
+	weights []uint8       // of members
+	numbers []uint32      // of members: the owners of their points
 	perUnit int           // the number of points for each unit of weight
 	circle
 	replaced chan struct{} // closed when the ring has a newer snapshot
@@ -21,10 +22,10 @@ func newSnapshot() *Snapshot { return &Snapshot{replaced: make(chan struct{})} }
 
 // Owner returns the member that owns key, or false if the ring is empty.
 func (s *Snapshot) Owner(key string) (swim.Member, bool) {
-	if len(s.points) == 0 {
+	if s.points == 0 {
 		return swim.Member{}, false
 	}
-	return s.members[s.owners[s.find(hash(key))]], true
+	return s.members[s.owner(s.find(hash(key)))], true
 }
 
 // Owners returns the members that keep the copies of key, its owner first: n,
@@ -45,12 +46,12 @@ func (s *Snapshot) Owners(key string, n int) []swim.Member {
 // together. Members of weight 0 keep none.
 func (s *Snapshot) Preference(key string) iter.Seq[swim.Member] {
 	return func(yield func(swim.Member) bool) {
-		if len(s.points) == 0 {
+		if s.points == 0 {
 			return
 		}
 		seen := make([]bool, len(s.members))
-		for i, left := s.find(hash(key)), s.owning; left > 0; i = s.following(i) {
-			owner := s.owners[i]
+		for at, left := s.find(hash(key)), s.owning; left > 0; at = s.following(at) {
+			owner := s.owner(at)
 			if seen[owner] {
 				continue
 			}
@@ -69,13 +70,16 @@ func (s *Snapshot) Share(name string) float64 {
 	if !ok {
 		return 0
 	}
-	share := 0.0
-	for r, at := range arcs(&s.circle, new(circle)) {
-		if at[0] >= 0 && s.owners[at[0]] == uint32(owner) {
-			share += r.fraction()
+	hashes, owns := uint64(0), false
+	for point := range s.pointsOf(owner) {
+		if at := s.find(point); s.owner(at) == uint32(owner) {
+			hashes, owns = hashes+point-s.preceding(at).point(), true
 		}
 	}
-	return share
+	if owns && hashes == 0 { // the sum of all hashes overflows
+		return 1
+	}
+	return float64(hashes) / (1 << 64)
 }
 
 // Members returns the members on the ring, sorted by name.

@@ -103,32 +103,23 @@ func setOf(states []State) (set stateSet) {
 
 func (set stateSet) has(s wire.State) bool { return set&(1<<s) != 0 }
 
-// countStates returns the number of members in each state.
-func countStates(all []wire.Member) (counts directory.Counts) {
-	for i := range all {
-		if s := all[i].State; int(s) < len(counts) {
-			counts[s]++
-		}
-	}
-	return counts
-}
-
-// list copies the members in the given states out of a sorted list. counts has the
-// number of members in each state.
-func list(all []wire.Member, counts directory.Counts, states []State) []Member {
+// list copies the members in the given states out of a borrowed list. It ends
+// the use of that list.
+func list(all *directory.List, states []State) []Member {
+	defer all.Return()
 	set, n := setOf(states), 0
-	for state, count := range counts {
+	for state, count := range all.Counts() {
 		if set.has(wire.State(state)) {
 			n += count
 		}
 	}
 	members := make([]Member, n)
 	rest := members
-	for i := range all {
-		// Field by field, and not by member(m), so that no copy is made in between.
-		if m := &all[i]; set.has(m.State) {
+	for m, state := range all.Identities() {
+		// Field by field, so that no copy is made in between.
+		if set.has(state) {
 			to := &rest[0]
-			to.Name, to.Addr, to.Meta, to.State, to.Epoch = m.Name, m.Addr, m.Meta, State(m.State), m.Epoch
+			to.Name, to.Addr, to.Meta, to.State, to.Epoch = m.Name, m.Addr, m.Meta, State(state), m.Epoch
 			rest = rest[1:]
 		}
 	}
@@ -137,17 +128,19 @@ func list(all []wire.Member, counts directory.Counts, states []State) []Member {
 
 // iterate returns an iterator over the same members as list, at the time when
 // the loop begins.
-func iterate(view func() []wire.Member, states []State) iter.Seq[Member] {
+func iterate(borrow func() *directory.List, states []State) iter.Seq[Member] {
 	set := setOf(states)
 	return func(yield func(Member) bool) {
-		all := view()
-		for i := range all {
-			m := &all[i]
-			// A literal, and not member(m): then the compiler makes no
-			// copy of it, and the loop takes a fifth of the time.
-			if set.has(m.State) && !yield(Member{Name: m.Name, Addr: m.Addr, Meta: m.Meta, State: State(m.State), Epoch: m.Epoch}) {
-				return
+		all := borrow()
+		for m, state := range all.Identities() {
+			// A literal: then the compiler makes no copy of it, and the
+			// loop takes a fifth of the time.
+			if set.has(state) && !yield(Member{Name: m.Name, Addr: m.Addr, Meta: m.Meta, State: State(state), Epoch: m.Epoch}) {
+				break
 			}
 		}
+		// Not deferred, which would keep the loop from being inlined. After a
+		// panic, the next change makes a needless copy.
+		all.Return()
 	}
 }

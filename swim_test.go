@@ -15,6 +15,8 @@ import (
 	"time"
 	"unsafe"
 
+	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/directory"
 	"github.com/swim-go/swim/internal/node"
 	"github.com/swim-go/swim/internal/node/support"
 	"github.com/swim-go/swim/internal/test/testenv"
@@ -156,31 +158,35 @@ func TestTextForms(t *testing.T) {
 
 func second[T any](_ T, err error) error { return err }
 
-// manyMembers is a sorted list as the node has it.
-func manyMembers(n int) []wire.Member {
-	all := make([]wire.Member, n)
+// manyMembers returns a directory of n members.
+func manyMembers(n int) *directory.Directory {
+	all := make([]core.Event, n)
 	for i := range all {
-		all[i] = wire.Member{Name: fmt.Sprintf("member-%06d", i), Addr: "10.0.0.1:7946", Token: "secret", State: wire.State(i%4 + 1)}
+		all[i] = core.Event{Kind: core.Changed, After: wire.Member{
+			Name: fmt.Sprintf("member-%06d", i*7919%n), Addr: "10.0.0.1:7946", Token: "secret", State: wire.State(i*7919%n%4 + 1),
+		}}
 	}
-	return all
+	d := directory.New(all[0].After, false, func(id core.Identity) *core.Identity { return &id })
+	d.Apply(all[1:])
+	return d
 }
 
 // Members costs one allocation, and All none for a member.
 func TestListsAllocateLittle(t *testing.T) {
 	all := manyMembers(1000)
-	if n := testing.AllocsPerRun(10, func() { list(all, countStates(all), nil) }); n > 1 {
+	if n := testing.AllocsPerRun(10, func() { list(all.Borrow(), nil) }); n > 1 {
 		t.Errorf("Members allocates %v times", n)
 	}
-	view, count := func() []wire.Member { return all }, 0
+	count := 0
 	few := testing.AllocsPerRun(10, func() {
-		for m := range iterate(view, nil) {
+		for m := range iterate(all.Borrow, nil) {
 			count += len(m.Name)
 		}
 	})
 	if few > 4 {
 		t.Errorf("All allocates %v times", few)
 	}
-	if got := list(all, countStates(all), []State{Failed, Left}); len(got) != 500 || got[0].State != Failed || strings.Contains(fmt.Sprintf("%+v", got), "secret") {
+	if got := list(all.Borrow(), []State{Failed, Left}); len(got) != 500 || got[0].State != Failed || strings.Contains(fmt.Sprintf("%+v", got), "secret") {
 		t.Errorf("%d members, the first %+v", len(got), got[0])
 	}
 }
@@ -188,25 +194,23 @@ func TestListsAllocateLittle(t *testing.T) {
 func BenchmarkMembers(b *testing.B) {
 	for _, size := range []int{100, 10_000} {
 		all := manyMembers(size)
-		view := func() []wire.Member { return all }
 		b.Run(fmt.Sprintf("copy/%d", size), func(b *testing.B) {
 			b.ReportAllocs()
-			members := list(all, countStates(all), states)
+			members := list(all.Borrow(), states)
 			for b.Loop() {
 				_ = slices.Clone(members) // to compare with
 			}
 		})
 		b.Run(fmt.Sprintf("Members/%d", size), func(b *testing.B) {
 			b.ReportAllocs()
-			counts := countStates(all)
 			for b.Loop() {
-				_ = list(all, counts, states)
+				_ = list(all.Borrow(), states)
 			}
 		})
 		b.Run(fmt.Sprintf("All/%d", size), func(b *testing.B) {
 			b.ReportAllocs()
 			for b.Loop() {
-				for m := range iterate(view, states) {
+				for m := range iterate(all.Borrow, states) {
 					_, _ = io.Discard.Write(unsafe.Slice(unsafe.StringData(m.Name), 1))
 				}
 			}

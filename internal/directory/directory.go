@@ -4,8 +4,6 @@
 package directory
 
 import (
-	"slices"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -17,9 +15,10 @@ import (
 
 // Directory is the copy of the Machine's table that the users of a node read.
 // It has a mutex, so that users do not wait for the protocol, nor the protocol
-// for them. Members change and subscribers are told under one lock: a
-// subscriber that reads the members never finds them older than its event, and
-// a new one misses nothing and is told nothing twice.
+// for them; no reader holds it for more than one member. Members change and
+// subscribers are told under one lock: a subscriber that reads the members never
+// finds them older than its event, and a new one misses nothing and is told
+// nothing twice.
 type Directory struct {
 	self    string
 	sources *Sources
@@ -28,13 +27,7 @@ type Directory struct {
 	optional atomic.Pointer[Subscription]
 
 	mu      sync.Mutex // guards all below
-	members map[string]*entry
-	// sorted has all members by name, or is nil if one came or went since
-	// it was last needed. Other changes are made in place, or in a copy if
-	// readers have it.
-	sorted []wire.Member
-	shared bool
-	counts Counts
+	members *List
 	// isolated reports that no other member answers.
 	isolated bool
 	changes  ChangeCounts
@@ -58,12 +51,14 @@ type ChangeCounts = [EventConflict + 1]uint64
 type entry struct {
 	*core.Identity
 	since       int64 // in ns since 1970
-	measured    int64 // the time of the last direct response, likewise, or 0
 	by          string
-	link        link
 	incarnation uint32
 	state       wire.State
 	reason      protocol.Reason
+	// The results of probes change in place, also in a borrowed List, so that
+	// a probe copies nothing. Only a holder of the lock may read them.
+	link     link
+	measured int64 // the time of the last direct response, like since, or 0
 }
 
 // member returns the member of e, or the zero Member if e is nil.
@@ -85,7 +80,7 @@ func New(self wire.Member, anyPort bool, share func(core.Identity) *core.Identit
 		self:    self.Name,
 		sources: newSources(anyPort),
 		share:   share,
-		members: make(map[string]*entry),
+		members: &List{pieces: make([]piece, 1)},
 		subs:    make(map[*Subscription]struct{}),
 	}
 	d.change(Change{after: self, reason: protocol.Announced})
@@ -156,7 +151,7 @@ func (d *Directory) renew(c Change) {
 
 // tellSelf tells the subscribers something about this node.
 func (d *Directory) tellSelf(about EventKind, by string) {
-	d.notify(Change{after: d.members[d.self].member(), about: about, by: by}, (*Subscription).note)
+	d.notify(Change{after: d.members.find(d.self).member(), about: about, by: by}, (*Subscription).note)
 }
 
 func (d *Directory) notify(c Change, note func(*Subscription, Change)) {
@@ -174,11 +169,11 @@ func (d *Directory) notify(c Change, note func(*Subscription, Change)) {
 
 // store stores the new state of a member, and the previous one in c.
 func (d *Directory) store(c *Change) {
-	e, known := d.members[c.after.Name]
-	c.before = e.member()
-	if !known {
-		e = new(entry)
-		d.members[c.after.Name] = e
+	d.members = d.members.editable()
+	e := d.members.edit(c.after.Name)
+	known := e.Identity != nil
+	if c.before = (wire.Member{}); known {
+		c.before = e.member()
 	}
 	if !known || c.before.State != c.after.State || c.before.Epoch != c.after.Epoch {
 		e.since, e.reason, e.by = time.Now().UnixNano(), c.reason, c.by
@@ -193,36 +188,22 @@ func (d *Directory) store(c *Change) {
 	d.sources.change(&c.before, &c.after)
 	d.digest += digestOf(&c.after) - digestOf(&c.before)
 	if known {
-		d.counts[c.before.State]--
+		d.members.counts[c.before.State]--
 	}
-	d.counts[c.after.State]++
-	if !known {
-		d.sorted = nil
-	} else if i, ok := d.find(c.after.Name); ok {
-		if d.shared {
-			d.sorted, d.shared = slices.Clone(d.sorted), false
-		}
-		d.sorted[i] = c.after
-	}
+	d.members.counts[c.after.State]++
 }
 
 // forget removes a member that is gone. Subscribers were told when it went.
 func (d *Directory) forget(name string) {
-	if e, ok := d.members[name]; ok {
+	if e := d.members.find(name); e != nil {
 		m := e.member()
-		d.counts[m.State]--
+		d.members = d.members.editable()
+		d.members.remove(name)
+		d.members.counts[m.State]--
 		d.digest -= digestOf(&m)
-		delete(d.members, name)
 		d.sources.change(&m, new(wire.Member))
-		d.sorted = nil
 	}
 	for s := range d.subs {
-		s.forget(name, len(d.members))
+		s.forget(name, d.members.len())
 	}
-}
-
-func (d *Directory) find(name string) (int, bool) {
-	return slices.BinarySearchFunc(d.sorted, name, func(m wire.Member, name string) int {
-		return strings.Compare(m.Name, name)
-	})
 }

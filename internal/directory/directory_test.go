@@ -60,26 +60,25 @@ func TestDirectoryListsByName(t *testing.T) {
 // it while nothing changes.
 func TestDirectoryLendsWhatNobodyChanges(t *testing.T) {
 	d := filledDirectory(100)
-	lent := d.List()
-	before := slices.Clone(lent)
-	changed := lent[3]
+	lent := d.Borrow()
+	before := membersOf(lent)
+	changed := before[3]
 	changed.State, changed.Incarnation = wire.Failed, 9
 	d.Apply([]core.Event{{Kind: core.Changed, After: changed}})
 	d.Apply([]core.Event{{Kind: core.Changed, After: wire.Member{Name: "new", State: wire.Alive}}})
-	if !slices.Equal(lent, before) {
+	if !slices.Equal(membersOf(lent), before) {
 		t.Error("what was lent has changed")
 	}
 	if now := d.List(); len(now) != 101 || now[3] != changed {
 		t.Errorf("%d members, and the changed one is %+v", len(now), now[3])
 	}
-	if n := testing.AllocsPerRun(10, func() { d.List() }); n != 0 {
+	if n := testing.AllocsPerRun(10, func() { d.Borrow().Return() }); n != 0 {
 		t.Errorf("%v allocations", n)
 	}
 }
 
 func TestDirectoryFollowsComingAndGoing(t *testing.T) {
 	d := filledDirectory(3)
-	_ = d.List()
 	m := wire.Member{Name: "aaa", State: wire.Left}
 	d.Apply([]core.Event{{Kind: core.Changed, After: m}})
 	if l := d.List(); len(l) != 4 || l[0] != m {

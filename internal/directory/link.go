@@ -66,7 +66,7 @@ func (d *Directory) noteProbe(m *wire.Member, took time.Duration) {
 	if took > 0 {
 		d.times.note(took)
 	}
-	if e, ok := d.members[m.Name]; ok && e.Epoch == m.Epoch && protocol.Live(e.state) {
+	if e := d.members.find(m.Name); e != nil && e.Epoch == m.Epoch && protocol.Live(e.state) {
 		before := e.link.degraded()
 		e.link.note(took)
 		if took > 0 {
@@ -89,7 +89,7 @@ func (d *Directory) renewLink(e *entry, c *Change) {
 
 // renewLinks forgets the probes of all members, after this node was cut off.
 func (d *Directory) renewLinks() {
-	for _, e := range d.members {
+	for e := range d.members.entries() {
 		e.link = link{}
 	}
 	d.degraded = 0

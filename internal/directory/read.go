@@ -1,17 +1,15 @@
 package directory
 
 import (
-	"maps"
+	"iter"
 	"math/bits"
-	"slices"
-	"strings"
 	"time"
 
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/wire"
 )
 
-// LookUp, List, Read and Peers count as reads by the user's program: a change
+// LookUp, Borrow, All, List and Peers count as reads by the user's program: a change
 // that is undone afterwards is still an event. See Change.undone.
 
 // Self returns the name of this node.
@@ -24,8 +22,8 @@ func (d *Directory) Sources() *Sources { return d.sources }
 func (d *Directory) Member(name string) (wire.Member, bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	e, ok := d.members[name]
-	return e.member(), ok
+	e := d.members.find(name)
+	return e.member(), e != nil
 }
 
 // Local returns the member of this node.
@@ -41,26 +39,14 @@ func (d *Directory) Sender() wire.Sender {
 }
 
 // LivesAt reports whether a live member has that address.
-func (d *Directory) LivesAt(addr string) bool {
-	if !d.sources.Has(addr) {
-		return false
-	}
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	for _, e := range d.members {
-		if e.Addr == addr && protocol.Live(e.state) {
-			return true
-		}
-	}
-	return false
-}
+func (d *Directory) LivesAt(addr string) bool { return d.sources.announced(addr) }
 
 // Dismissed reports whether a member is listed as left because it was dismissed.
 func (d *Directory) Dismissed(name string) bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	e, ok := d.members[name]
-	return ok && e.reason == protocol.Dismissed
+	e := d.members.find(name)
+	return e != nil && e.reason == protocol.Dismissed
 }
 
 // LookUp is Member for the user's program.
@@ -68,40 +54,46 @@ func (d *Directory) LookUp(name string) (wire.Member, bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.lastRead = d.version
-	e, ok := d.members[name]
-	return e.member(), ok
+	e := d.members.find(name)
+	return e.member(), e != nil
 }
 
-// List returns all members, sorted by name. The slice never changes.
+// Borrow returns the present members. The list does not change until the caller
+// calls its method Return, and must not be used after that.
+func (d *Directory) Borrow() *List {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.lastRead = d.version
+	return d.lend()
+}
+
+func (d *Directory) lend() *List {
+	d.members.readers.Add(1)
+	return d.members
+}
+
+// All iterates over the members that there are when the loop begins, by name.
+func (d *Directory) All() iter.Seq[wire.Member] {
+	return func(yield func(wire.Member) bool) {
+		members := d.Borrow()
+		defer members.Return()
+		for e := range members.entries() {
+			if !yield(e.member()) {
+				return
+			}
+		}
+	}
+}
+
+// List returns a copy of all members, sorted by name.
 func (d *Directory) List() []wire.Member {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	d.lastRead = d.version
-	d.sort()
-	d.shared = true
-	return d.sorted
-}
-
-// Read calls f with all members, sorted by name, their numbers by state, and
-// the lock held.
-func (d *Directory) Read(f func([]wire.Member, Counts)) {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	d.lastRead = d.version
-	d.sort()
-	f(d.sorted, d.counts)
-}
-
-func (d *Directory) sort() {
-	if d.sorted != nil {
-		return
+	members := d.Borrow()
+	defer members.Return()
+	all := make([]wire.Member, 0, members.len())
+	for e := range members.entries() {
+		all = append(all, e.member())
 	}
-	d.shared = false
-	d.sorted = make([]wire.Member, 0, len(d.members))
-	for _, e := range d.members {
-		d.sorted = append(d.sorted, e.member())
-	}
-	slices.SortFunc(d.sorted, func(a, b wire.Member) int { return strings.Compare(a.Name, b.Name) })
+	return all
 }
 
 // Majority reports whether more than half of size members are alive, this node
@@ -109,7 +101,7 @@ func (d *Directory) sort() {
 func (d *Directory) Majority(size int) bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	return !d.isolated && d.members[d.self].state == wire.Alive && d.counts[wire.Alive] > size/2
+	return !d.isolated && d.members.find(d.self).state == wire.Alive && d.members.counts[wire.Alive] > size/2
 }
 
 // Live returns the number of members that take part.
@@ -134,7 +126,7 @@ func (d *Directory) Stats() Stats {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	return Stats{
-		States: d.counts, Changes: d.changes, Degraded: d.degraded,
+		States: d.members.counts, Changes: d.changes, Degraded: d.degraded,
 		ProbeTimes: d.times.counts, ProbeTime: d.times.sum, Digest: d.digest,
 	}
 }
@@ -176,19 +168,28 @@ type Peer struct {
 // Peers returns the named members, or all, sorted by name, if there are no
 // names. It leaves out this node and unknown names.
 func (d *Directory) Peers(names []string) []Peer {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	d.lastRead = d.version
-	if len(names) == 0 {
-		names = slices.Sorted(maps.Keys(d.members))
-	}
+	members := d.Borrow()
+	defer members.Return()
 	var peers []Peer
+	add := func(e *entry, most int) {
+		if e == nil || e.Name == d.self {
+			return
+		}
+		if peers == nil { // an unknown name allocates nothing
+			peers = make([]Peer, 0, most)
+		}
+		d.mu.Lock() // for the results of probes
+		copied := *e
+		d.mu.Unlock()
+		peers = append(peers, copied.peer())
+	}
 	for _, name := range names {
-		if e, ok := d.members[name]; ok && name != d.self {
-			if peers == nil { // an unknown name allocates nothing
-				peers = make([]Peer, 0, len(names))
-			}
-			peers = append(peers, e.peer())
+		add(members.find(name), len(names))
+	}
+	if len(names) == 0 {
+		most := members.len()
+		for e := range members.entries() {
+			add(e, most)
 		}
 	}
 	return peers

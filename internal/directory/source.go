@@ -54,6 +54,13 @@ func (s *Sources) Has(from string) bool {
 	return s.addrs[from] > 0 || s.anyPort && s.hosts[netaddr.Host(from)] > 0
 }
 
+// announced reports whether a live member announces addr.
+func (s *Sources) announced(addr string) bool {
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+	return s.addrs[addr] > 0
+}
+
 // HasHost reports whether a live member announces an address of the host.
 func (s *Sources) HasHost(from string) bool {
 	s.mu.RLock()

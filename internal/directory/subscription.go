@@ -33,22 +33,47 @@ func (d *Directory) Subscribe() *Subscription { return d.SubscribeWhile(nil, nil
 // wanted without its lock, since a Logger may ask the node for its members.
 // woken, unless it is nil, is called instead of a signal on the channel Wake.
 func (d *Directory) SubscribeWhile(wanted func() bool, woken func()) *Subscription {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	s := &Subscription{
-		directory: d, wake: make(chan struct{}, 1),
-		pending: make(map[string]*list.Element), order: list.New(),
-	}
+	s := d.newSubscription()
 	if wanted != nil {
 		s.wanted, s.woken = wanted, woken
 		d.optional.Store(s)
 	}
-	d.sort()
-	for _, m := range d.sorted {
-		s.note(Change{after: m, reason: protocol.Announced, first: d.version})
-	}
-	d.subs[s] = struct{}{}
+	s.beginWith(s.register())
 	return s
+}
+
+func (d *Directory) newSubscription() *Subscription {
+	return &Subscription{
+		directory: d, wake: make(chan struct{}, 1),
+		pending: make(map[string]*list.Element), order: list.New(),
+	}
+}
+
+// register makes the directory tell s of all further changes. It returns the
+// present members, which are borrowed, and their version.
+func (s *Subscription) register() (*List, uint64) {
+	d := s.directory
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.subs[s] = struct{}{}
+	return d.lend(), d.version
+}
+
+// beginWith puts the joins of members before the changes that s was told of
+// since register. It needs the lock only to merge these changes.
+func (s *Subscription) beginWith(members *List, version uint64) {
+	joins := s.directory.newSubscription()
+	for e := range members.entries() {
+		joins.note(Change{after: e.member(), reason: protocol.Announced, first: version})
+	}
+	members.Return()
+	s.directory.mu.Lock()
+	defer s.directory.mu.Unlock()
+	for c, ok := s.take(); ok; c, ok = s.take() {
+		joins.note(c)
+	}
+	s.pending, s.order = joins.pending, joins.order
+	s.signal()
 }
 
 // Close ends the subscription.
@@ -155,7 +180,7 @@ func (s *Subscription) putBack(c Change) {
 		c.after, c.reason, c.by = later.after, later.reason, later.by
 		c.first = min(c.first, later.first)
 	}
-	if now, ok := d.members[c.after.Name]; ok && c.about == 0 {
+	if now := d.members.find(c.after.Name); now != nil && c.about == 0 {
 		c.after = now.member()
 		if c.after.Name == d.self {
 			c.before.Epoch = c.after.Epoch // see renew
@@ -177,7 +202,7 @@ func (s *Subscription) note(c Change) {
 		c.before, c.first = earlier.before, earlier.first
 		c.left = earlier.left || earlier.after.State == wire.Left && earlier.after.Epoch == c.before.Epoch
 	}
-	switch telling := c.tells(waits && c.about == 0); {
+	switch telling := c.tells(c.undone || waits && c.about == 0); {
 	case waits && c.about != e.Value.(*Change).about:
 		s.order.Remove(e) // it was isolated, and is not any more, or the reverse
 		delete(s.pending, name)

@@ -148,7 +148,7 @@ func TestSubscribersHearSoundStories(t *testing.T) {
 			}
 			if rng.IntN(100) == 0 {
 				clear(r.copy)
-				for _, m := range d.List() {
+				for m := range d.All() {
 					if protocol.Live(m.State) {
 						r.copy[m.Name] = m
 					}
@@ -163,7 +163,7 @@ func TestSubscribersHearSoundStories(t *testing.T) {
 		for r.sub.order.Len() > 0 {
 			read(r)
 		}
-		for _, m := range d.List() {
+		for m := range d.All() {
 			if has := r.copy[m.Name]; protocol.Live(m.State) && has != m || !protocol.Live(m.State) && has.State != 0 {
 				t.Errorf("a copy of the list has %+v, and the list %+v", has, m)
 			}
@@ -185,7 +185,7 @@ func TestSubscribersHearSoundStories(t *testing.T) {
 func TestUnreadSubscriptionStaysSmall(t *testing.T) {
 	testenv.Long(t)
 	t.Run("list unread", func(t *testing.T) { checkUnread(t, 2, func(*Directory) {}) })
-	t.Run("list read", func(t *testing.T) { checkUnread(t, 2*(maxForgotten+3), func(d *Directory) { d.List() }) })
+	t.Run("list read", func(t *testing.T) { checkUnread(t, 2*(maxForgotten+3), func(d *Directory) { d.Borrow().Return() }) })
 }
 
 func checkUnread(t *testing.T, most int, read func(*Directory)) {

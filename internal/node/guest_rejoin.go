@@ -149,9 +149,10 @@ func (s *search) welcome(m wire.Member) {
 // searchers returns the number of members that search, this node included, and
 // the place of this node among them.
 func (s *search) searchers() (count, place int) {
-	count, members := 1, s.directory.List()
-	for i := range members {
-		if m := &members[i]; m.State == wire.Alive && m.Name != s.directory.Self() && !s.guest.Foreign(m) {
+	count = 1
+	var m wire.Member // escapes, so there is one for the whole loop
+	for m = range s.directory.All() {
+		if m.State == wire.Alive && m.Name != s.directory.Self() && !s.guest.Foreign(&m) {
 			if count++; m.Name < s.directory.Self() {
 				place++
 			}

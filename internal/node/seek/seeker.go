@@ -172,7 +172,7 @@ func (s *Seeker) lookAround() {
 	defer cancel()
 	found, problems := s.lookUp(ctx)
 	names, addrs := make(map[string]bool), make(map[string]bool)
-	for _, m := range s.Directory.List() {
+	for m := range s.Directory.All() {
 		if protocol.Live(m.State) {
 			names[m.Name], addrs[m.Addr] = true, true
 		}

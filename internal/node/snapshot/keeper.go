@@ -201,7 +201,7 @@ func (s *Keeper) present() Past {
 		former[m.Name] = m.Former
 	}
 	company := s.directory.Live() > 1
-	for _, m := range s.directory.List() {
+	for m := range s.directory.All() {
 		listed[m.Name] = true
 		switch kept := (Member{Name: m.Name, Addr: m.Addr, Epoch: m.Epoch}); {
 		case m.Name == self.Name || !utf8.ValidString(m.Addr): // the file cannot hold it

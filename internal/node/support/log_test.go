@@ -50,7 +50,7 @@ func TestUnwantedChangesAllocateNothing(t *testing.T) {
 		after.Incarnation++
 		after.Meta = []string{"a", "b"}[after.Incarnation%2]
 		change[0].After = after
-		d.Read(func([]wire.Member, directory.Counts) {})
+		d.Borrow().Return()
 		d.Apply(change)
 	}); n != 0 {
 		t.Errorf("%v allocations for a change", n)

@@ -90,6 +90,8 @@ func (n *Node) publish(e *core.Event, in *port.Inbound) {
 					n.port.DismissWatcher(e.After.Name)
 				}
 			}
+		} else {
+			n.watches.NoteChange(e.After.Name)
 		}
 	case core.RolledBack:
 		n.rolledBack(e.By)

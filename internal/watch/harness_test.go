@@ -19,6 +19,7 @@ type members struct {
 	all     []wire.Member
 	trips   map[string]time.Duration
 	blocked bool
+	scans   int // calls of Members
 }
 
 func (m *members) Local() wire.Member { return m.all[0] }
@@ -41,7 +42,10 @@ func (m *members) Peers(dst []wire.Member, n int) []wire.Member {
 	return dst
 }
 
-func (m *members) Members() iter.Seq[wire.Member] { return slices.Values(m.all) }
+func (m *members) Members() iter.Seq[wire.Member] {
+	m.scans++
+	return slices.Values(m.all)
+}
 
 func (m *members) RoundTrip(name string) (smoothed, deviation time.Duration, ok bool) {
 	trip, ok := m.trips[name]

@@ -49,6 +49,7 @@ type Machine struct {
 	seq     uint32
 	out     outputs
 	targets []*target // the members that this node watches
+	reach   uint64    // the distance of its last successor, or unknownReach
 	looks   []*look
 	settle  time.Duration // when to compare targets with the ring, or noDeadline
 	overdue time.Duration // the latest value of settle
@@ -75,7 +76,7 @@ func New(cfg Config, now time.Duration) *Machine {
 		cfg.Role = func(wire.Member) protocol.Role { return protocol.Watcher }
 	}
 	rng := rand.New(rand.NewPCG(cfg.Seed, ^cfg.Seed))
-	return &Machine{cfg: cfg, now: now, rng: rng, seq: rng.Uint32(), settle: noDeadline, changed: now - 2*calm}
+	return &Machine{cfg: cfg, now: now, rng: rng, seq: rng.Uint32(), reach: unknownReach, settle: noDeadline, changed: now - 2*calm}
 }
 
 // ActionKind says what the node has to do.

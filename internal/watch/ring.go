@@ -1,6 +1,7 @@
 package watch
 
 import (
+	"math"
 	"slices"
 	"time"
 
@@ -65,7 +66,8 @@ func (m *Machine) MemberChanged(now time.Duration, before, after *wire.Member) {
 		}
 		return
 	}
-	m.RingChanged(now)
+	m.NoteChange(after.Name)
+	m.scheduleFollow()
 	if !protocol.Live(after.State) && m.watches(after.Name) { // its successor may have died too
 		m.settle = m.now
 	}
@@ -75,7 +77,23 @@ func (m *Machine) MemberChanged(now time.Duration, before, after *wire.Member) {
 // RingChanged notes that other members may have to be watched. It has no
 // outputs, and leaves those of the last input.
 func (m *Machine) RingChanged(now time.Duration) {
-	m.now = max(now, m.now)
+	m.now, m.reach = max(now, m.now), unknownReach
+	m.scheduleFollow()
+}
+
+// NoteChange notes a change of a member that is no reason to change the watches
+// yet. It has no outputs, and leaves those of the last input.
+func (m *Machine) NoteChange(name string) {
+	if forwards(protocol.Position(m.cfg.Members.Local().Name), protocol.Position(name)) <= m.reach {
+		m.reach = unknownReach
+	}
+}
+
+// unknownReach is Machine.reach if the successors may have changed, or if they
+// are too few to bound the changes that matter.
+const unknownReach = math.MaxUint64
+
+func (m *Machine) scheduleFollow() {
 	if m.now > m.changed+calm {
 		m.unrest = m.now
 	}
@@ -100,12 +118,18 @@ func (m *Machine) targetOf(id uint32) *target {
 	return nil
 }
 
-// follow compares the watches with the successors.
+// follow compares the watches with the successors. To find those takes all
+// members, so it does nothing if all changes lay beyond the last successor.
 func (m *Machine) follow() {
 	m.settle = noDeadline
 	var wanted []wire.Member
-	if local := m.cfg.Members.Local(); protocol.Live(local.State) {
-		wanted = m.ahead(local.Name)
+	switch local := m.cfg.Members.Local(); {
+	case !protocol.Live(local.State):
+		m.reach = unknownReach
+	case m.reach != unknownReach:
+		return
+	default:
+		wanted, m.reach = m.ahead(local.Name)
 	}
 	kept := m.targets[:0]
 	for _, t := range m.targets {
@@ -127,17 +151,19 @@ func (m *Machine) follow() {
 func forwards(from, to uint64) uint64  { return to - from }
 func backwards(from, to uint64) uint64 { return from - to }
 
-// ahead returns the members that the member with that name watches. So a
-// passive member has as many watchers as any other.
-func (m *Machine) ahead(name string) []wire.Member {
-	watchers := m.nearest(name, forwards, protocol.Watcher, successors)
-	passive := m.nearest(name, forwards, protocol.Passive, maxPassive)
-	if len(watchers) == successors {
-		from := protocol.Position(name)
-		far := func(member wire.Member) uint64 { return forwards(from, protocol.Position(member.Name)) }
-		passive = slices.DeleteFunc(passive, func(p wire.Member) bool { return far(p) > far(watchers[successors-1]) })
+// ahead returns the members that the member with that name watches, and the
+// distance of its last successor. So a passive member has as many watchers as
+// any other.
+func (m *Machine) ahead(name string) (watched []wire.Member, reach uint64) {
+	far := func(member wire.Member) uint64 {
+		return forwards(protocol.Position(name), protocol.Position(member.Name))
 	}
-	return append(watchers, passive...)
+	watchers := m.nearest(name, forwards, protocol.Watcher, successors)
+	if reach = unknownReach; len(watchers) == successors {
+		reach = far(watchers[successors-1])
+	}
+	passive := m.nearest(name, forwards, protocol.Passive, maxPassive)
+	return append(watchers, slices.DeleteFunc(passive, func(p wire.Member) bool { return far(p) > reach })...), reach
 }
 
 // nearest returns up to most live members of a role with the least distance from

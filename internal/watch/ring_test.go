@@ -1,9 +1,13 @@
 package watch_test
 
 import (
+	"cmp"
+	"fmt"
+	"slices"
 	"testing"
 	"time"
 
+	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/internal/watch"
 	"github.com/swim-go/swim/wire"
 )
@@ -86,5 +90,89 @@ func TestCrowdedMemberIsLeftAlone(t *testing.T) {
 	}
 	if got := b.dials - before; got < 5 || got > 10 {
 		t.Errorf("%d connections in ten minutes", got)
+	}
+}
+
+// Few changes concern the successors of a node, and only those make it read all
+// members. It still watches the members that it would find by reading them all.
+func TestFarChangesReadNoMembers(t *testing.T) {
+	const size, changes = 200, 200
+	b := newBench(t, size)
+	b.members.scans = 0
+	for i := range changes {
+		m := member(fmt.Sprint("new", i), i)
+		if i%2 == 0 {
+			m = b.members.all[1+i]
+			m.State = wire.Left
+		}
+		b.change(m)
+		b.pass(2 * time.Second)
+		b.wantSuccessors()
+	}
+	if b.members.scans > changes/5 {
+		t.Errorf("%d changes among %d members read all of them %d times", changes, size, b.members.scans)
+	}
+}
+
+// A private change moves no watch by itself, but the next change of any member
+// takes it into account.
+func TestPrivateChangeIsFollowedLater(t *testing.T) {
+	b := newBench(t, 50)
+	ring := b.ring()
+	next, last := ring[0], ring[len(ring)-1]
+	b.members.all[slices.Index(b.members.all, next)].State = wire.Failed
+	b.m.NoteChange(next.Name)
+	last.State = wire.Left
+	b.change(last)
+	b.pass(2 * time.Second)
+	b.wantSuccessors()
+}
+
+// A node that has left ends its watches at the next change of any member.
+func TestDepartedNodeWatchesNothing(t *testing.T) {
+	b := newBench(t, 50)
+	b.members.all[0].State = wire.Left
+	last := b.ring()[49]
+	last.State = wire.Left
+	b.change(last)
+	b.pass(2 * time.Second)
+	if got := b.m.Stats().Watches; got != 0 {
+		t.Errorf("%d watches", got)
+	}
+}
+
+// A change of a role is followed without a change of any member.
+func TestChangedRoleIsFollowed(t *testing.T) {
+	absent := ""
+	b := newBench(t, 9, func(c *watch.Config) {
+		c.Role = func(m wire.Member) protocol.Role {
+			if m.Name == absent {
+				return protocol.Absent
+			}
+			return protocol.Watcher
+		}
+	})
+	ring := b.ring()
+	absent = ring[0].Name
+	b.m.RingChanged(b.now)
+	if b.pass(2 * time.Second); b.ids[ring[3].Name] == 0 {
+		t.Errorf("it watches %v, and not %s", b.ids, ring[3].Name)
+	}
+}
+
+// ring returns the other live members, the next successor first.
+func (b *bench) ring() []wire.Member {
+	far := func(m wire.Member) uint64 { return protocol.Position(m.Name) - protocol.Position("self") }
+	live := b.members.Peers(nil, len(b.members.all))
+	slices.SortFunc(live, func(x, y wire.Member) int { return cmp.Compare(far(x), far(y)) })
+	return live
+}
+
+func (b *bench) wantSuccessors() {
+	b.t.Helper()
+	for _, m := range b.ring()[:3] {
+		if b.ids[m.Name] == 0 || b.m.Stats().Watches != 3 {
+			b.t.Fatalf("%d watches, want 3 with one of %s", b.m.Stats().Watches, m.Name)
+		}
 	}
 }

@@ -9,17 +9,15 @@ import (
 	"slices"
 	"time"
 
-	"github.com/swim-go/swim"
 	"github.com/swim-go/swim/benchmarks/internal/harness"
 	"github.com/swim-go/swim/benchmarks/internal/micro"
 	"github.com/swim-go/swim/benchmarks/internal/peer"
 	"github.com/swim-go/swim/benchmarks/internal/progress"
 	"github.com/swim-go/swim/benchmarks/internal/report"
-	"github.com/swim-go/swim/security"
 )
 
-// job is a measurement of costs. It has a process of its own, since CPU time
-// and heap are those of the whole process.
+// job is a measurement of costs. It has a process of its own, since memberlist
+// counts its packets for the whole process.
 type job struct {
 	experiment string
 	library    peer.Library // nil if it measures both
@@ -28,14 +26,6 @@ type job struct {
 
 // The jobs of one list run at the same time.
 var (
-	idleJobs = []job{
-		{"idle", new(peer.Swim), job.idle},
-		{"idle", new(peer.Memberlist), job.idle},
-		{"variants", &peer.Swim{Seal: security.NewAESGCM, Variant: "AES-GCM"}, job.idle},
-		{"variants", &peer.Memberlist{Encrypted: true, Variant: "AES-GCM"}, job.idle},
-		{"variants", &peer.Swim{Compression: swim.CompressNone, Variant: "nothing compressed"}, job.idle},
-		{"variants", &peer.Memberlist{Uncompressed: true, Variant: "nothing compressed"}, job.idle},
-	}
 	newsJobs = []job{{"news", new(peer.Swim), job.news}, {"news", new(peer.Memberlist), job.news}}
 	stepJobs = []job{{"headline", nil, job.steps}}
 )
@@ -91,7 +81,7 @@ func serveJob(name string, o *report.Options) error {
 		}
 		os.Exit(1) // the parent has ended
 	}()
-	for _, j := range slices.Concat(idleJobs, newsJobs, stepJobs) {
+	for _, j := range slices.Concat(newsJobs, stepJobs) {
 		if j.name() == name {
 			err := j.run(j, context.Background(), o, report.To(os.Stdout, o))
 			if err == nil {
@@ -116,19 +106,6 @@ func (j job) gather(ctx context.Context, n int) (*peer.Cluster, time.Duration, e
 	}
 	took, err := c.Gather(ctx)
 	return c, took, err
-}
-
-// idle measures a cluster in which nothing changes.
-func (j job) idle(ctx context.Context, o *report.Options, r *report.Report) error {
-	n, empty := pick(o, 8, nodes), peer.TakeStock()
-	c, _, err := j.gather(ctx, n)
-	if err != nil {
-		return err
-	}
-	if err := c.Quieten(ctx); err != nil {
-		return err
-	}
-	return c.Idle(ctx, empty, pick(o, 2*time.Second, 10*time.Second), j.adder(r, j.experiment, n))
 }
 
 // news measures the forming of some clusters, and news in the last one.

@@ -2,13 +2,18 @@
 // of a failure, and the costs, beside github.com/hashicorp/memberlist. It needs
 // no privileges.
 //
-//	go run .                                  in about three minutes
+//	go run .                                  in three to four minutes
 //	go run . -quick                           one fault and no pairs, in about 15 s
 //	go run . -save results/headline.jsonl     also as rows, for go run ./compare -write
 //
-// The first table runs 49 nodes at a time, which mostly sleep. All figures
-// depend on the load of the machine. The commands crash and peers measure the
-// same in more situations and sizes.
+// The first table runs 49 nodes at a time, which mostly sleep. For the idle
+// costs, six clusters of 32 run side by side, each node in a process of its own.
+// The heap of an idle node is the growth of its process, so it includes what a
+// library and the runtime allocate once. For joins and news, a cluster is one
+// process.
+//
+// All figures depend on the load of the machine. The commands crash and peers
+// measure the same in more situations and sizes.
 //
 // Where Linux allows it, and ip and nsenter are installed, each node of the
 // first table has a network namespace of its own. Otherwise all share loopback,
@@ -42,7 +47,7 @@ type part struct {
 
 var parts = []part{
 	{"crashes, vanished hosts and stopped processes", 130 * time.Second, detection},
-	{"idle nodes", 15 * time.Second, inWorkers(idleJobs)},
+	{"idle nodes", 50 * time.Second, idle},
 	{"joins, broadcasts and metadata", 15 * time.Second, inWorkers(newsJobs)},
 	{"pings and lists of members", 10 * time.Second, inWorkers(stepJobs)},
 }

@@ -72,6 +72,7 @@ func (b *bench) idleNote() {
 	b.Note("Nodes join a few at a time. At least %v after all see all, the measurement begins; it takes %v. The cost of the whole process is divided", b.settling(), b.window())
 	b.Note("by the number of nodes, each of which has callbacks that count. Bytes are payloads of packets and streams, without headers of IP, UDP and TCP. The heap is")
 	b.Note("measured after a garbage collection. Over sockets memberlist allocates 64 KiB for each packet; in memory a packet has a buffer of its size.")
+	b.Note("Nodes in one process share their wake-ups, so each takes less CPU than it would alone. go run . gives each node a process.")
 }
 
 func (b *bench) settling() time.Duration { return pick(b, time.Second/2, 5*time.Second) }

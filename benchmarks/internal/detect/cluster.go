@@ -1,6 +1,7 @@
 // Package detect runs clusters in which each node is a process, lets some of
-// them fail, and measures the time until the others report that. A program that
-// uses it must call [Serve] first.
+// them fail, and measures the time until the others report that. It also
+// measures the cost of idle nodes. A program that uses it must call [Serve]
+// first.
 package detect
 
 import (
@@ -15,6 +16,7 @@ import (
 
 	"github.com/swim-go/swim"
 	"github.com/swim-go/swim/benchmarks/internal/harness"
+	"github.com/swim-go/swim/benchmarks/internal/peer"
 )
 
 // The libraries, each with its defaults unless the name says otherwise.
@@ -47,6 +49,7 @@ type Process struct {
 	failed   map[string]int64 // when it last reported the failure of each member
 	lastSign int64            // when it last printed that it runs
 	used     line             // the last report of its CPU time and counters
+	idle     *peer.IdleCost   // the last report of its cost
 }
 
 // Mistake is a report that a running process has failed.
@@ -67,6 +70,9 @@ type Cluster struct {
 	// nil. By default, Linux has room for the neighbours of about 30 hosts that
 	// all know each other, or of 50 clusters of five.
 	Hosts bool
+	// Costs lets each process note its size before its node starts, which
+	// [Cluster.Idle] needs.
+	Costs bool
 	// Prepare, if set, is called before a process starts. It may change its
 	// configuration and its Host.
 	Prepare func(*Process, *Config) error
@@ -140,7 +146,7 @@ func (c *Cluster) join(ctx context.Context, name, ip string) (err error) {
 	if err != nil {
 		return err
 	}
-	role, err := cfg.role()
+	role, err := cfg.role(c.Costs)
 	if err != nil {
 		return err
 	}
@@ -278,6 +284,8 @@ func (c *Cluster) note(p *Process, l *line) {
 		p.lastSign = l.At
 	case used:
 		p.used = *l
+	case idled:
+		p.idle = l.Idle
 	case "joined":
 		p.live[l.Name] = true
 		delete(p.failed, l.Name)

@@ -39,6 +39,32 @@ func TestTrialsTimeEachSurvivor(t *testing.T) {
 	}
 }
 
+// Sealed nodes in different processes share their key, and each process counts.
+func TestIdleMeasuresEachProcess(t *testing.T) {
+	t.Parallel()
+	c := &Cluster{Library: Sealed, Costs: true}
+	t.Cleanup(c.Kill)
+	got := make(map[string]float64)
+	err := c.Form(t.Context(), 2)
+	if err == nil {
+		err = c.Idle(t.Context(), 10*time.Millisecond, func(metric string, value float64, _ string) { got[metric] = value })
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	var heap, goroutines float64
+	for _, p := range c.Running {
+		if p.idle.Empty.HeapBytes == 0 || p.idle.Elapsed == 0 {
+			t.Errorf("%s reports %+v", p.Name, p.idle)
+		}
+		heap += float64(p.idle.Full.HeapBytes-p.idle.Empty.HeapBytes) / 2 / 1024
+		goroutines += float64(p.idle.Full.Goroutines-p.idle.Empty.Goroutines) / 2
+	}
+	if got["heap per node"] != heap || got["goroutines per node"] != goroutines || goroutines <= 0 {
+		t.Errorf("got %v, want the means %v KiB and %v goroutines", got, heap, goroutines)
+	}
+}
+
 func TestOnlyReportsAboutRunningProcessesAreMistakes(t *testing.T) {
 	p := &Process{Name: "a", live: make(map[string]bool), failed: make(map[string]int64)}
 	c := &Cluster{Running: []*Process{p, {Name: "b", Addr: "new"}}}

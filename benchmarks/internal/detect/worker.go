@@ -41,6 +41,7 @@ type Config struct {
 // worker is the process of a node.
 type worker struct {
 	Config
+	Costs bool // see Cluster
 	// Authority and Key are the DER of the authority of all certificates.
 	Authority, Key []byte
 }
@@ -50,12 +51,12 @@ const rolePrefix = "node "
 
 var authority = sync.OnceValue(testenv.Authority)
 
-func (c *Config) role() (string, error) {
+func (c *Config) role(costs bool) (string, error) {
 	key, err := x509.MarshalPKCS8PrivateKey(authority().PrivateKey)
 	if err != nil {
 		return "", err
 	}
-	text, err := json.Marshal(worker{*c, authority().Leaf.Raw, key})
+	text, err := json.Marshal(worker{*c, costs, authority().Leaf.Raw, key})
 	return rolePrefix + string(text), err
 }
 
@@ -82,6 +83,7 @@ const (
 	unjoined = "unjoined" // a join has failed, for Reason
 	runs     = "runs"     // it is about to fail, but runs until now
 	used     = "used"     // CPU is the time that it has used
+	idled    = "idled"    // Idle is its cost, as far as it was measured
 )
 
 // Minority is the kind of the line for [Config.Majority].
@@ -95,9 +97,10 @@ type line struct {
 	Name   string `json:",omitempty"`
 	Reason string `json:",omitempty"`
 	// Addr tells a process from an earlier one with the same name.
-	Addr  string        `json:",omitempty"`
-	CPU   time.Duration `json:",omitempty"`
-	Stats *swim.Stats   `json:",omitempty"`
+	Addr  string         `json:",omitempty"`
+	CPU   time.Duration  `json:",omitempty"`
+	Stats *swim.Stats    `json:",omitempty"`
+	Idle  *peer.IdleCost `json:",omitempty"`
 }
 
 func tell(l line) {
@@ -111,6 +114,11 @@ func (w *worker) run() error {
 	// plain TCP, so their connections are the same without it.
 	if err := os.Setenv("GODEBUG", os.Getenv("GODEBUG")+",multipathtcp=0"); err != nil {
 		return err
+	}
+	cost := &peer.IdleCost{Nodes: 1}
+	if w.Costs {
+		tell(line{Kind: idled, Idle: cost}) // fills the caches of package json, which are no cost of the node
+		cost.Empty = peer.TakeStock()
 	}
 	n, err := w.start()
 	if err != nil {
@@ -136,6 +144,13 @@ func (w *worker) run() error {
 				l.Stats = new(ours.node.Stats())
 			}
 			tell(l)
+		case "idle":
+			if cost.Spent, err = w.spend(n.(peer.Node), argument); err == nil {
+				tell(line{Kind: idled, Idle: cost})
+			}
+		case "stock":
+			cost.Full = peer.TakeStock()
+			tell(line{Kind: idled, Idle: cost})
 		case "exit":
 			os.Exit(3)
 		case "panic":
@@ -174,8 +189,7 @@ func (n swimNode) Join(ctx context.Context, addr string) error { return n.node.J
 func (n swimNode) Kill() error                                 { return n.node.Close() }
 
 func (w *worker) start() (_ node, err error) {
-	others := map[string]peer.Library{Memberlist: new(peer.Memberlist), OverSwim: new(peer.OverSwim), Bare: new(peer.Bare)}
-	if l := others[w.Library]; l != nil {
+	if l := Peers[w.Library]; l != nil {
 		kinds := map[peer.Kind]string{peer.Joined: "joined", peer.Failed: "failed"}
 		return l.Start(context.Background(), w.Name, peer.Sockets(w.IP), func(e peer.Event) {
 			tell(line{Kind: kinds[e.Kind], Name: e.Subject})

@@ -52,27 +52,50 @@ func (c *Cluster) Quieten(ctx context.Context) error {
 // Idle measures the cost of a node during window, in a cluster in which nothing
 // changes. empty is the Stock before the cluster started.
 func (c *Cluster) Idle(ctx context.Context, empty Stock, window time.Duration, add Add) error {
-	before := c.Usage()
-	if err := Wait(ctx, window); err != nil {
-		return err
+	spent, err := During(ctx, window, c.Usage)
+	if err == nil {
+		AddIdle([]IdleCost{{spent, len(c.Nodes), empty, TakeStock()}}, len(c.Nodes)-c.Complete(), add)
 	}
-	after := c.Usage()
-	full := TakeStock()
+	return err
+}
 
-	spent, nodes := after.Since(&before), float64(len(c.Nodes))
-	each := spent.Elapsed.Seconds() * nodes
-	add("CPU per node", spent.CPU.Seconds()*1000/each, "ms/s")
-	add("wake-ups of threads per node", float64(spent.Wakeups)/each, "/s")
-	add("garbage per node", float64(spent.Garbage)/each/1024, "KiB/s")
-	add("allocations per node", float64(spent.Mallocs)/each, "/s")
-	add("packets per node", float64(spent.Packets)/each, "/s")
-	add("bytes per node", float64(spent.Bytes)/each, "B/s")
-	add("goroutines per node", float64(full.Goroutines-empty.Goroutines)/nodes, "")
-	add("heap per node", (float64(full.HeapBytes)-float64(empty.HeapBytes))/nodes/1024, "KiB")
-	add("nodes that do not see all", float64(len(c.Nodes)-c.Complete()), "")
-	add("suspicions", float64(spent.Suspicions), "")
-	add("failures", float64(spent.Failures), "")
-	return nil
+// During returns the growth of usage during window.
+func During(ctx context.Context, window time.Duration, usage func() Usage) (Spent, error) {
+	before := usage()
+	err := Wait(ctx, window)
+	after := usage()
+	return after.Since(&before), err
+}
+
+// IdleCost is the cost of the idle nodes of one process.
+type IdleCost struct {
+	Spent
+	Nodes       int
+	Empty, Full Stock // before the nodes started, and after the window
+}
+
+// AddIdle adds the mean cost of a node, from the processes of one cluster.
+// incomplete is the number of nodes that do not see all.
+func AddIdle(processes []IdleCost, incomplete int, add Add) {
+	sum := func(of func(*IdleCost) float64) (total float64) {
+		for i := range processes {
+			total += of(&processes[i])
+		}
+		return total
+	}
+	nodes := sum(func(c *IdleCost) float64 { return float64(c.Nodes) })
+	seconds := sum(func(c *IdleCost) float64 { return c.Elapsed.Seconds() * float64(c.Nodes) })
+	add("CPU per node", sum(func(c *IdleCost) float64 { return c.CPU.Seconds() * 1000 })/seconds, "ms/s")
+	add("wake-ups of threads per node", sum(func(c *IdleCost) float64 { return float64(c.Wakeups) })/seconds, "/s")
+	add("garbage per node", sum(func(c *IdleCost) float64 { return float64(c.Garbage) / 1024 })/seconds, "KiB/s")
+	add("allocations per node", sum(func(c *IdleCost) float64 { return float64(c.Mallocs) })/seconds, "/s")
+	add("packets per node", sum(func(c *IdleCost) float64 { return float64(c.Packets) })/seconds, "/s")
+	add("bytes per node", sum(func(c *IdleCost) float64 { return float64(c.Bytes) })/seconds, "B/s")
+	add("goroutines per node", sum(func(c *IdleCost) float64 { return float64(c.Full.Goroutines - c.Empty.Goroutines) })/nodes, "")
+	add("heap per node", sum(func(c *IdleCost) float64 { return float64(c.Full.HeapBytes) - float64(c.Empty.HeapBytes) })/nodes/1024, "KiB")
+	add("nodes that do not see all", float64(incomplete), "")
+	add("suspicions", sum(func(c *IdleCost) float64 { return float64(c.Suspicions) }), "")
+	add("failures", sum(func(c *IdleCost) float64 { return float64(c.Failures) }), "")
 }
 
 const (

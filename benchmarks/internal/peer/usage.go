@@ -23,13 +23,18 @@ type Usage struct {
 
 // Usage returns the current totals.
 func (c *Cluster) Usage() Usage {
-	counts := c.library.Count(c.Nodes) // first, since counting has a cost too
+	u := UsageOf(c.library, c.Nodes)
+	u.Failures = c.Failures()
+	return u
+}
+
+// UsageOf returns the current totals of a process with these nodes, except for
+// Failures.
+func UsageOf(l Library, nodes []Node) Usage {
+	counts := l.Count(nodes) // first, since counting has a cost too
 	var mem runtime.MemStats
 	runtime.ReadMemStats(&mem)
-	return Usage{
-		At: time.Now(), CPU: gauge.CPU(), Wakeups: gauge.Wakeups(), Garbage: mem.TotalAlloc, Mallocs: mem.Mallocs,
-		Counts: counts, Failures: c.Failures(),
-	}
+	return Usage{At: time.Now(), CPU: gauge.CPU(), Wakeups: gauge.Wakeups(), Garbage: mem.TotalAlloc, Mallocs: mem.Mallocs, Counts: counts}
 }
 
 // Spent is the difference of two Usages.
@@ -72,10 +77,15 @@ type Stock struct {
 	Goroutines int
 }
 
-// TakeStock collects garbage and returns the current Stock.
+// TakeStock collects garbage and returns the current Stock. The heap is the
+// least after several collections: pools and finalizers need two, and none
+// frees the buffer of a packet that arrives while it runs.
 func TakeStock() Stock {
-	runtime.GC() // a second one frees the objects that finalizers have released
-	return Stock{gauge.HeapBytes(), runtime.NumGoroutine()}
+	heap := gauge.HeapBytes()
+	for range 3 {
+		heap = min(heap, gauge.HeapBytes())
+	}
+	return Stock{heap, runtime.NumGoroutine()}
 }
 
 // afterwards is the time by which goroutines may outlive their node: a running

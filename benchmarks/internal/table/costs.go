@@ -89,7 +89,7 @@ func (r *Run) Lacks() []string {
 // Costs returns the table of costs of the headline command, and its footer.
 func (r *Run) Costs(s Style) string {
 	rows, _ := r.summary(headline)
-	return s.table(rows) + s.note(r.footer()+" For costs, a cluster is one process. Pings bypass the kernel.")
+	return s.table(rows) + s.note(r.footer()+" Each idle node is a process of its own. For joins and delays, a cluster is one process. Pings bypass the kernel.")
 }
 
 // The experiment and the metrics of the rows that describe the machine.

@@ -32,9 +32,9 @@ func TestSealedPacketsAllocateNothing(t *testing.T) {
 	}
 }
 
-// Only a forged session of AES-GCM allocates, because its key is derived before
-// the message is authenticated. The number of allocations does not depend on
-// the size of the message.
+// Only a session of AES-GCM that is not active allocates, because its key is
+// derived before the message is authenticated. The number of allocations does
+// not depend on the size of the message.
 func TestForgeriesAllocateNothing(t *testing.T) {
 	for _, s := range sealers {
 		for _, f := range forgeries(t, s.make) {

@@ -75,8 +75,10 @@ func forgeries(tb testing.TB, make func(*Keyring) *KeyedSealer) []forgery {
 	const prefixAt = envelope.HeaderBytes
 	ring := ringOf(tb)
 	from, to := envelope.New("prod", make(ring)), envelope.New("prod", make(ring))
-	if _, err := to.Open(nil, seal(tb, from, "hello")); err != nil {
-		tb.Fatal(err)
+	for range 2 { // so that the session is active
+		if _, err := to.Open(nil, seal(tb, from, "hello")); err != nil {
+			tb.Fatal(err)
+		}
 	}
 	plain := strings.Repeat("x", 200)
 	flipped := func(at int) []byte {
@@ -87,7 +89,7 @@ func forgeries(tb testing.TB, make func(*Keyring) *KeyedSealer) []forgery {
 	return []forgery{
 		{"unknown key", to, flipped(prefixAt)},
 		{"unknown session", to, flipped(prefixAt + 4)},
-		{"known session", to, flipped(prefixAt + 100)},
+		{"active session", to, flipped(prefixAt + 100)},
 	}
 }
 

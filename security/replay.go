@@ -1,6 +1,7 @@
 package security
 
 import (
+	"math"
 	"slices"
 	"time"
 
@@ -23,7 +24,8 @@ func (t *sessions) accept(a *arrival) error {
 	defer t.mu.Unlock()
 	now := t.clock.now(t.maxSkew)
 	s := t.known[a.id]
-	if s == nil {
+	known := s != nil
+	if !known {
 		var err error
 		if s, err = t.admit(a, now); err != nil {
 			return err
@@ -37,18 +39,25 @@ func (t *sessions) accept(a *arrival) error {
 	if (t.behind(s, a) || !w.add(a.counter)) && !(t.rollBack(s, stamp, now) && w.add(a.counter)) {
 		return envelope.ErrReplay
 	}
-	s.newest, s.heard = max(s.newest, stamp), now.mono
-	s.key, s.box = a.key, a.box
+	switch {
+	case !known:
+	case now.mono-s.heard > quietAfter:
+		s.woke = now.mono
+	default:
+		s.key, s.box = a.key, a.box
+	}
+	s.newest, s.heard, s.agreed = max(s.newest, stamp), now.mono, t.inRange(stamp, now)
 	if w.newest == a.counter {
 		s.latest = stamp
 	}
 	switch {
 	case slices.Contains(t.ours[:], a.id):
-	case t.inRange(stamp, now):
+	case s.agreed:
 		t.clock.vouched = true
 	case w.newest == a.counter:
 		t.clock.follow(stamp, false, t.maxSkew)
 	}
+	t.sweep(now)
 	return nil
 }
 
@@ -71,7 +80,7 @@ func (t *sessions) rollBack(s *session, stamp int64, now reading) bool {
 // of its messages that were accepted then are from before the floor, so they do
 // not open again.
 func (t *sessions) admit(a *arrival, now reading) (*session, error) {
-	stamp, floor := near(now.unix, a.time), t.floor
+	stamp, floor := near(now.unix, a.time), int64(math.MinInt64)
 	if !t.inRange(stamp, now) && t.clock.follow(stamp, true, t.maxSkew) {
 		now = t.clock.last
 	}
@@ -82,12 +91,12 @@ func (t *sessions) admit(a *arrival, now reading) (*session, error) {
 		}
 		// As in a known session, the sender's clock may have stepped ahead.
 		sendersTime := twin.latest + seconds(now.mono-twin.heard)
-		floor = max(floor, twin.floor)
+		floor = twin.floor
 		if stamp < sendersTime-seconds(t.maxSkew) {
 			return nil, envelope.ErrSkew
 		}
 	}
-	if stamp <= floor {
+	if floor = max(floor, t.forgotten.floorOf(a.id, stamp)); stamp <= floor {
 		return nil, envelope.ErrSkew
 	}
 	// If the session began long before this node, messages that were
@@ -95,9 +104,11 @@ func (t *sessions) admit(a *arrival, now reading) (*session, error) {
 	// arrive minutes apart. No such limit is in the future, or an attacker
 	// could silence the sender beyond the removal of a leaked key.
 	s := &session{id: a.id, newest: stamp, floor: floor, first: a.counter, stale: min(stamp-seconds(t.maxSkew), now.unix) - 1}
-	if !t.enter(s, now) {
+	s.heard, s.woke = now.mono, now.mono-leastSilence // it has not returned
+	if len(t.known) >= t.max && !t.makeRoom(now) {
 		return nil, envelope.ErrSessions
 	}
+	t.known[s.id] = s
 	return s, nil
 }
 

@@ -62,6 +62,12 @@ const (
 // clock was ahead open at a restarted node when their time has come, and with them
 // its later ones.
 //
+// A sender becomes unknown again after an hour of silence, or longer in a large
+// cluster, once 128 sessions have fallen silent after it. A sender whose clock
+// disagreed stays known until 16,384 sessions are. The messages of a forgotten
+// sender do not open again, even if the clock is set back. The price is that the
+// sealer admits no sender at a time before its last 2,048 forgotten sessions.
+//
 // # Copies of a process
 //
 // A virtual machine that is rolled back to a memory snapshot uses counters again.
@@ -192,8 +198,8 @@ func (s *KeyedSealer) Open(dst, sealed, header []byte) ([]byte, error) {
 		key:     key,
 	}
 	if arrival.box = s.received.box(arrival.id, key); arrival.box == nil {
-		// Anyone can invent a session, so its box is kept only after a
-		// message has proved that the sender has the key.
+		// Anyone can invent a session, so its box is kept only after
+		// messages have proved that the sender has the key.
 		arrival.box = key.ciphers[s.algorithm](prefix[sessionAt:saltAt])
 	}
 	plain, ok := arrival.box.open(dst, prefix, sealed[prefixBytes:], header)

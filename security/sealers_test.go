@@ -92,7 +92,7 @@ func (s *KeyedSealer) forgetCounters() {
 func (s *KeyedSealer) sessions() (known int, forgotten uint64) {
 	s.received.mu.Lock()
 	defer s.received.mu.Unlock()
-	return len(s.received.known), s.received.forgotten
+	return len(s.received.known), s.received.forgotten.count
 }
 
 // The parts of a sealed message.

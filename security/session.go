@@ -7,21 +7,6 @@ import (
 	"time"
 )
 
-const (
-	// maxSessions is the maximum number of known sessions, at about 750
-	// bytes each, or 1.5 KB with AES-GCM, and some 550 bytes for each
-	// further key. A peer has one for each start of its process, and
-	// another one if it sends large messages over streams. When the table
-	// is full, a session that can be forgotten safely makes room; if there
-	// is none, new sessions are rejected and counted.
-	maxSessions = 1 << 14
-
-	// forgetTries is the maximum number of sessions that are examined to
-	// find one to forget, so that a message costs hardly more when the
-	// table is full.
-	forgetTries = 256
-)
-
 // sessionID identifies a session. It does not depend on the key: a sender that
 // changes its key keeps its session, so a rotation does not double the table,
 // and does not depend on clocks.
@@ -34,15 +19,19 @@ func (id sessionID) twin() sessionID {
 	return id
 }
 
-// session is a session of a peer.
+// session is a session of a peer. It takes about 180 bytes, and 32 for each
+// further key. An active one, whose messages arrive within quietAfter of each
+// other, adds 576 bytes for a window and, with AES-GCM, 800 for a box.
 type session struct {
 	id  sessionID
-	key *ringKey // of its last message
+	key *ringKey // of its last message, or nil unless the session is active
 	box box      // for that key
 
 	windows []keyWindow
 	newest  int64         // latest time in its messages
 	heard   time.Duration // monotonic time of the last arrival
+	woke    time.Duration // that of the last arrival after quietAfter of silence
+	agreed  bool          // the last arrival had a time like this node's
 	floor   int64         // messages up to that time may be replays
 	latest  int64         // the time in the message with the highest counter
 	// Messages before the first one that has arrived are too old up to the time
@@ -98,23 +87,18 @@ func (t *sessions) opens(s *session) bool {
 }
 
 // sessions is the table of the sessions that this node has received messages
-// in. It forgets a session only when it is full: in a large cluster, two nodes
-// may not talk to each other for an hour, and messages of a known session do
-// not depend on clocks.
+// in. Messages of a known session do not depend on clocks, so the table is slow
+// to forget one; see sweep.
 type sessions struct {
-	mu      sync.Mutex
-	clock   clock
-	maxSkew time.Duration
-	max     int // maxSessions, except in tests
-	known   map[sessionID]*session
-	order   []*session // the same sessions; hand goes around them
-	hand    int
-	ours    [lanes]sessionID
-	// floor is the latest time in any message of a forgotten session.
-	// Without it, those times would be in range again after the clock was
-	// set back.
-	floor     int64
-	forgotten uint64
+	mu        sync.Mutex
+	clock     clock
+	maxSkew   time.Duration
+	max       int // maxSessions, except in tests
+	known     map[sessionID]*session
+	ours      [lanes]sessionID
+	swept     time.Duration // monotonic time of the last sweep
+	deleted   int           // from known, since that map was made
+	forgotten tombstones
 	retired   func(keyID) bool // reports whether a key is not in the keyring
 }
 
@@ -122,11 +106,11 @@ func (t *sessions) init(read func() (int64, time.Duration)) {
 	t.clock.read = read
 	t.maxSkew, t.max = defaultMaxSkew, maxSessions
 	t.known = make(map[sessionID]*session)
-	t.floor = math.MinInt64
+	t.forgotten.floor = math.MinInt64
 }
 
 // box returns the box that opened the last message of a session, if that was
-// sealed with the given key. Otherwise it returns nil.
+// sealed with the given key and the session is active. Otherwise it returns nil.
 func (t *sessions) box(id sessionID, key *ringKey) box {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -168,48 +152,4 @@ func (t *sessions) setMaxSkew(d time.Duration) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.maxSkew = d
-}
-
-// enter adds s to the table. It returns false if there is no room.
-func (t *sessions) enter(s *session, now reading) bool {
-	if len(t.order) >= t.max && !t.forget(now) {
-		return false
-	}
-	t.order = append(t.order, s)
-	t.known[s.id] = s
-	return true
-}
-
-// forget removes a session if one can be forgotten. Two conditions must hold:
-// no message of it arrived for the maximum skew, and the time in each of its
-// messages is so old that it would be rejected now. One of them is not enough.
-// If the wall clock was set forward, the second alone would forget peers that
-// are sending at this moment. If the clock of a peer is ahead, the first alone
-// would forget a session with messages that are still in range, and they could
-// be replayed.
-//
-// If all keys of a session have been removed and its times are in the future,
-// an attacker has invented it. None of its messages can open, so it can be
-// forgotten.
-func (t *sessions) forget(now reading) bool {
-	for range min(forgetTries, len(t.order)) {
-		t.hand = (t.hand + 1) % len(t.order)
-		s := t.order[t.hand]
-		age := now.unix - s.newest
-		switch {
-		case now.mono-s.heard <= t.maxSkew:
-			continue
-		case age > seconds(t.maxSkew):
-			t.floor = max(t.floor, s.newest)
-		case age >= -seconds(t.maxSkew) || t.opens(s):
-			continue
-		}
-		t.forgotten++
-		delete(t.known, s.id)
-		last := len(t.order) - 1
-		t.order[t.hand], t.order[last] = t.order[last], nil
-		t.order = t.order[:last]
-		return true
-	}
-	return false
 }

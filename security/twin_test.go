@@ -64,7 +64,7 @@ func TestTwinReopensNothingForgotten(t *testing.T) {
 	p.bTime.set(time.Hour)
 	p.bTime.pass(defaultMaxSkew + time.Second) // the sender's clock stands still
 	p.talk(t, nil, nil)
-	if table := &p.b.received; !table.forget(table.stamp()) {
+	if table := &p.b.received; !table.makeRoom(table.stamp()) {
 		t.Fatal("no session was forgotten")
 	}
 	expect(t, p.b, long, envelope.ErrSkew)

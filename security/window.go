@@ -14,18 +14,30 @@ const windowWords = windowMessages/64 + 1
 // window remembers which of the last counters of a session have arrived, as in
 // RFC 6479: the bits are in a ring of words, and whole words are cleared when
 // the newest counter advances, so nothing is ever shifted.
+//
+// Most senders in a large cluster are heard once in a while, so the bits exist
+// only from the second counter after a close.
 type window struct {
 	newest uint64
-	seen   [windowWords]uint64
+	closed uint64 // counters up to this one are too old
+	seen   *[windowWords]uint64
 }
 
 // add reports whether the counter is new. It returns false for counters that
 // are too old to tell, and for 0, which no sender uses.
 func (w *window) add(counter uint64) bool {
-	if counter == 0 || w.passed(counter) {
+	if counter <= w.closed || counter == w.newest || w.passed(counter) {
 		return false
 	}
+	if w.newest == w.closed {
+		w.newest = counter
+		return true
+	}
 	word, newest := counter/64, w.newest/64
+	if w.seen == nil {
+		w.seen = new([windowWords]uint64)
+		w.seen[newest%windowWords] = 1 << (w.newest % 64)
+	}
 	for i := range min(max(word, newest)-newest, windowWords) {
 		w.seen[(newest+1+i)%windowWords] = 0
 	}
@@ -38,6 +50,9 @@ func (w *window) add(counter uint64) bool {
 	*at |= bit
 	return true
 }
+
+// close frees the bits. Only counters above the newest are new after that.
+func (w *window) close() { w.closed, w.seen = w.newest, nil }
 
 // passed reports whether the counter is too old for the window.
 func (w *window) passed(counter uint64) bool {

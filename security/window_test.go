@@ -10,11 +10,12 @@ import (
 // naiveWindow remembers everything.
 type naiveWindow struct {
 	newest uint64
+	closed uint64
 	seen   map[uint64]bool
 }
 
 func (w *naiveWindow) add(counter uint64) bool {
-	if counter == 0 || w.seen[counter] || w.newest >= windowMessages && counter <= w.newest-windowMessages {
+	if counter <= w.closed || w.seen[counter] || w.newest >= windowMessages && counter <= w.newest-windowMessages {
 		return false
 	}
 	w.seen[counter] = true
@@ -38,6 +39,10 @@ func TestWindowIsTheNaiveOne(t *testing.T) {
 				next += rng.Uint64N(10 * windowMessages)
 			default:
 				next += rng.Uint64N(3)
+			}
+			if rng.IntN(100) == 0 {
+				w.close()
+				n.closed = n.newest
 			}
 			counter := next - min(next, rng.Uint64N(spread))
 			if got, want := w.add(counter), n.add(counter); got != want {

@@ -40,9 +40,10 @@ type reliableQueue struct {
 	pending []reliableSend // in any order
 	bySeq   map[uint32]int // the indexes of pending
 	due     time.Duration  // no retryAt or endAt is earlier
-	seen    map[receivedID]struct{}
-	order   []receivedID // a ring with the keys of seen
-	oldest  int
+
+	// The received IDs, in two generations. The newer one began at seenSince.
+	seen, seenBefore map[receivedID]bool
+	seenSince        time.Duration
 }
 
 const (
@@ -50,8 +51,11 @@ const (
 	maxReliable = 1 << 14
 	// maxReceivedIDs is the number of IDs that are remembered, so that no
 	// payload is delivered twice. It suffices for 2,000 payloads a second
-	// during SendTimeout. Each ID takes about 100 bytes.
+	// during SendTimeout. Each ID takes about 60 bytes.
 	maxReceivedIDs = 1 << 16
+	// rememberFor is the minimum time for which those IDs are remembered. It
+	// is far above SendTimeout, since the clock of a paused sender stands still.
+	rememberFor = time.Hour
 	// SendTimeout is the time after which a payload fails.
 	SendTimeout = 30 * time.Second
 )
@@ -207,13 +211,13 @@ func (ms *messages) reschedule(p *reliableSend) {
 func (ms *messages) acknowledge(from Path, msg *wire.Message, sender wire.Ref) bool {
 	ms.makeReliable()
 	id := receivedID{ms.table.name(sender), cmp.Or(uint64(*protocol.Stamp(msg)), msg.Sender.Epoch), msg.Seq}
-	_, again := ms.reliable.seen[id]
+	again := ms.reliable.seen[id] || ms.reliable.seenBefore[id]
 	if !again {
 		if ms.cfg.Busy != nil && ms.cfg.Busy(msg.Sender.Name) {
 			ms.stats.MessagesRefused++
 			return false
 		}
-		ms.reliable.remember(id)
+		ms.reliable.remember(id, ms.now)
 	}
 	ms.newReceipt(from, msg, sender)
 	return !again
@@ -225,18 +229,11 @@ func (ms *messages) newReceipt(from Path, msg *wire.Message, sender wire.Ref) *w
 	return receipt
 }
 
-func (q *reliableQueue) remember(id receivedID) {
-	if q.seen == nil {
-		q.seen = make(map[receivedID]struct{})
+func (q *reliableQueue) remember(id receivedID, now time.Duration) {
+	if q.seen == nil || len(q.seen) >= maxReceivedIDs || now-q.seenSince > rememberFor {
+		q.seen, q.seenBefore, q.seenSince = make(map[receivedID]bool), q.seen, now
 	}
-	if len(q.order) < maxReceivedIDs {
-		q.order = append(q.order, id)
-	} else {
-		delete(q.seen, q.order[q.oldest])
-		q.order[q.oldest] = id
-		q.oldest = (q.oldest + 1) % maxReceivedIDs
-	}
-	q.seen[id] = struct{}{}
+	q.seen[id] = true
 }
 
 // receiveReceipt ends the transmission of a payload that has arrived.

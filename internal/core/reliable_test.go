@@ -171,10 +171,10 @@ func TestLettersAreBounded(t *testing.T) {
 	}
 	// The IDs of received payloads are limited too: the oldest would be
 	// accepted again.
-	for i := range uint32(1<<16 + 1) {
+	for i := range uint32(2<<16 + 1) {
 		b.receive("b", letter(i+1))
 	}
-	for seq, want := range map[uint32]int{1: 1, 60000: 0} {
+	for seq, want := range map[uint32]int{1: 1, 1<<16 + 2: 0} {
 		if b.receive("b", letter(seq)); b.count(core.Delivered) != want {
 			t.Errorf("number %d is delivered %d times more, want %d", seq, b.count(core.Delivered), want)
 		}

@@ -156,7 +156,7 @@ func (c *churn) round(pace time.Duration) {
 	// Every fifth broadcast is long enough for the sender's second session.
 	check(from.Broadcast(ctx, "all", make([]byte, 100+c.rounds%5/4*8000)))
 	check(to.BroadcastLatest(ctx, "latest", "key", make([]byte, 100)))
-	// Not Send, whose receiver keeps the IDs of the last 65,536 messages.
+	check(from.Send(ctx, to.Local().Name, make([]byte, 100)))
 	check(from.SendPacket(ctx, to.Local().Name, make([]byte, 100)))
 	c.pass(pace / 2)
 }

@@ -18,6 +18,10 @@ const (
 	// which a node compares lists in each interval. Later, only marks that
 	// differ lead to a comparison.
 	compareFor = 10
+	// listFor is the number of intervals before the last new broadcast whose
+	// origins are in those lists. So while broadcasts flow, each is listed
+	// twice, and the marks find the members that both lists have missed.
+	listFor = 2
 	// repairPackets is the maximum number of packets with missing broadcasts
 	// in the response to a list, and markPackets that of packets with a list
 	// after different marks.
@@ -83,12 +87,22 @@ func (m *Machine) mayAnswer(bs []wire.Broadcast) bool {
 func (m *Machine) compareAny() {
 	m.peers = m.cfg.Members.Peers(m.peers[:0], 1)
 	for i := range m.peers {
-		m.sendList(&m.peers[i], recent, 1)
+		m.sendList(&m.peers[i], m.isRecent, 1)
 	}
 }
 
-// recent and everything select the origins for a list.
-func recent(o *origin) bool     { return len(o.items) > 0 }
+// isRecent selects the origins for the list of each interval. A broadcast that
+// came in a repair is listed for longer: no push spreads it from here, and other
+// members may have missed it too.
+func (m *Machine) isRecent(o *origin) bool {
+	if len(o.items) == 0 {
+		return false
+	}
+	last := o.items[len(o.items)-1]
+	return m.lastNews-last.came < m.intervals(listFor) || last.silent && m.now-last.came < m.intervals(compareFor)
+}
+
+// everything selects the origins for the list after different marks.
 func everything(o *origin) bool { return o.next > 1 && (o.counts || !o.replaced) }
 
 // sendList sends a list of origins. Those with a missing broadcast come first,

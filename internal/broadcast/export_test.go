@@ -25,7 +25,7 @@ func (m *Machine) Neglected() string {
 		}
 	}
 	switch {
-	case m.kept.len > 0 && m.nextSweep > m.kept.oldest.came+m.intervals(keepFor):
+	case m.kept.len > 0 && late && m.nextSweep > m.kept.oldest.came+m.intervals(keepFor):
 		return "an old broadcast"
 	case m.changes.byName != nil && m.nextSweep > m.changes.since+m.intervals(keepFor):
 		return "an old change"

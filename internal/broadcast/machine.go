@@ -84,7 +84,9 @@ type Machine struct {
 	// firstMet is the time at which this node had the first other member, and
 	// joined the same time by the method clock.
 	firstMet, joined time.Duration
-	mark             uint32 // sum of the marks of the origins
+	mark             uint32          // sum of the marks of the origins
+	steps            [nearSteps]step // the last changes of mark, the latest one last
+	difference       difference
 
 	queue   queue
 	kept    keep
@@ -118,7 +120,7 @@ const noDeadline = time.Duration(1<<63 - 1)
 func New(cfg Config, now time.Duration) *Machine {
 	m := &Machine{
 		cfg: cfg, now: now, seq: uint32(cfg.Members.Local().Epoch),
-		endings: make(map[string]ending), nextReview: noDeadline,
+		endings: make(map[string]ending), nextReview: noDeadline, difference: difference{due: noDeadline},
 		nextPush: noDeadline, nextSweep: noDeadline, lastPush: now - cfg.Interval, lastStream: now - cfg.Interval, lastNews: now - cfg.Interval*compareFor,
 	}
 	return m
@@ -166,10 +168,11 @@ func (m *Machine) Tick(now time.Duration) {
 	m.begin(now)
 	m.push()
 	m.sweep()
+	m.resolveDifference()
 }
 
 // Deadline returns the time at which Tick next has work.
-func (m *Machine) Deadline() time.Duration { return min(m.nextPush, m.nextSweep) }
+func (m *Machine) Deadline() time.Duration { return min(m.nextPush, m.nextSweep, m.difference.due) }
 
 // sweep gives up the broadcasts that did not come in time, drops those that
 // were kept for long enough, and compares the rest with another member.
@@ -199,15 +202,15 @@ func (m *Machine) sweep() {
 	}
 	m.expireChanges()
 	m.review()
-	if waiting || m.kept.len > 0 && m.now-m.lastNews < m.intervals(compareFor) {
+	if waiting || m.kept.len > 0 && m.spreads() {
 		m.compareAny()
 		m.scheduleSweep()
 	}
 	if len(m.fetches) > 0 {
 		m.scheduleSweep()
 	}
-	if m.kept.len > 0 {
-		m.sweepAt(m.kept.oldest.came + m.intervals(keepFor))
+	if m.kept.len > 0 { // not a sweep, with its list, for each broadcast
+		m.sweepAt(max(m.kept.oldest.came+m.intervals(keepFor), m.now+m.cfg.Interval))
 	}
 	if m.changes.byName != nil {
 		m.sweepAt(m.changes.since + m.intervals(keepFor))

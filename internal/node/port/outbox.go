@@ -31,6 +31,9 @@ const (
 	// outboxForUnknown is the part of it that responses to unknown sources
 	// can use: a flood of requests must not crowd out our own probes.
 	outboxForUnknown = outboxPackets / 2
+	// outboxForBroadcasts is the same for broadcasts, which may come faster
+	// than a network takes them.
+	outboxForBroadcasts = outboxPackets / 2
 	// slowPacket is the time to send a packet that shows that the network is
 	// slow. Then the writer sends all packets for the time slowTime.
 	slowPacket = 5 * time.Millisecond
@@ -71,6 +74,8 @@ func (p *Port) Send(packet *core.Packet, direct, unknown bool) error {
 		return p.sendNow(out, now)
 	case unknown && len(o.waiting) >= outboxForUnknown:
 		return p.drop(out, &p.Counters.ResponsesFull)
+	case protocol.IsBroadcast(out.kind) && len(o.waiting) >= outboxForBroadcasts:
+		return p.drop(out, &p.Counters.OutboxFull)
 	}
 	return p.sendLater(out, now)
 }

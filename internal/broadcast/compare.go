@@ -23,23 +23,29 @@ const (
 	// twice, and the marks find the members that both lists have missed.
 	listFor = 2
 	// repairPackets is the maximum number of packets with missing broadcasts
-	// in the response to a list, and markPackets that of packets with a list
-	// after different marks.
-	repairPackets = 8
-	markPackets   = 8
+	// in the response to a list. After repairBudget of them in an interval it
+	// is fewRepairPackets: a member may send several lists at once.
+	repairPackets    = 32
+	repairBudget     = 96
+	fewRepairPackets = 8
+	// markPackets is the maximum number of packets with a list after different
+	// marks.
+	markPackets = 8
 	// markWait is the minimum number of intervals between two comparisons
 	// because of different marks while broadcasts spread.
 	markWait = 5
 	// maxAnswers is the maximum number of lists that a node answers in an
 	// interval. On average one comes, but a member sends markPackets at once.
 	maxAnswers = 32
-	// maxHeldBytes is the maximum length of the bits in a list.
-	maxHeldBytes = 64
+	// maxHeldBytes is the maximum length of the bits of an entry. They cover a
+	// second at 2000 broadcasts a second; any later ones count as missing.
+	maxHeldBytes = 256
 )
 
 // answers limits the lists that a node processes.
 type answers struct {
 	count    int // since began
+	repairs  int // number of packets with missing broadcasts since began
 	began    time.Duration
 	nextMark time.Duration // the earliest time for another comparison because of a mark
 	lists    uint64        // number of lists so far
@@ -74,7 +80,7 @@ func (m *Machine) mayAnswer(bs []wire.Broadcast) bool {
 		return true
 	}
 	if m.now-m.answers.began >= m.cfg.Interval {
-		m.answers.began, m.answers.count = m.now, 0
+		m.answers.began, m.answers.count, m.answers.repairs = m.now, 0, 0
 	}
 	if m.answers.count++; m.answers.count > maxAnswers {
 		m.stats.Shed++
@@ -176,7 +182,7 @@ func (m *Machine) entry(o *origin, begin uint64) wire.Broadcast {
 	b.Size = uint32(min(o.next-kept, 1<<32-1))
 	out = binary.AppendUvarint(out, o.next-begin)
 	if o.held > 0 {
-		n := min(o.end-o.next, 8*maxHeldBytes)
+		n := min(o.end-o.next, 8*uint64(min(maxHeldBytes, m.cfg.PacketBytes/4)))
 		bits := len(out)
 		out = append(out, make([]byte, (n+7)/8)...)
 		for _, it := range o.items[o.find(o.next):] {
@@ -251,7 +257,7 @@ func (m *Machine) hearList(sender *wire.Member, msg *wire.Message) {
 		return
 	}
 	answer := list{m: m, to: sender, stage: protocol.Responding, packets: 1}
-	repair := repair{m: m, to: sender, packets: repairPackets}
+	repair := repair{m: m, to: sender, packets: min(repairPackets, max(repairBudget-m.answers.repairs, fewRepairPackets))}
 	requested := *protocol.FetchStage(msg) != protocol.Responding
 	local := m.cfg.Members.Local()
 	m.answers.lists++
@@ -284,7 +290,9 @@ func (m *Machine) hearList(sender *wire.Member, msg *wire.Message) {
 			theirs.known = m.atLeastKnown(o, sender.Name, theirs.known)
 			from = m.beginning(o, sender.Name, theirs.known)
 		}
-		repair.send(o, from, &theirs)
+		if !repair.send(o, from, &theirs) && o == m.self {
+			m.outran = m.now
+		}
 		lacks := m.learn(o, &theirs)
 		if theirs.next == 0 && m.knowsBeginning(o, from, theirs.known) {
 			answer.addFrom(o, from)
@@ -336,21 +344,28 @@ type repair struct {
 	room    int
 }
 
-// send sends the broadcasts of one origin from a number on. Those that came a
-// moment ago are probably on their way to the member.
-func (r *repair) send(o *origin, from uint64, theirs *entry) {
+// send sends the broadcasts of one origin from a number on. It returns false if
+// there is no space left.
+func (r *repair) send(o *origin, from uint64, theirs *entry) bool {
 	m := r.m
 	if theirs.next == 0 && theirs.known == 0 && !m.isLive(o) { // it will begin with 1; see startLate
 		from = 1
 	}
 	if !r.sendVoids(o, from, theirs) {
-		return
+		return false
 	}
 	for _, it := range o.items[o.find(from):] {
-		if !it.missing && !it.lost && m.now-it.came >= m.cfg.Interval && !theirs.has(it.b.Seq) && !r.add(it.form(), it.size) {
-			return
+		if !it.missing && !it.lost && !m.isOnItsWay(it) && !theirs.has(it.b.Seq) && !r.add(it.form(), it.size) {
+			return false
 		}
 	}
+	return true
+}
+
+// isOnItsWay reports whether pushes will probably bring a broadcast to a member
+// that lacks it. The last ones of a burst wait for their first push.
+func (m *Machine) isOnItsWay(it *item) bool {
+	return it.origin == m.self && it.queued && it.sent == 0 || m.now-max(it.came, it.pushed) < m.cfg.Interval
 }
 
 // add adds a broadcast of that size. It returns false if there is no space left.
@@ -360,6 +375,7 @@ func (r *repair) add(b wire.Broadcast, size int) bool {
 			return false
 		}
 		r.packets--
+		r.m.answers.repairs++
 		r.msg = r.m.newPacket(r.to, protocol.Fetched)
 		r.room = r.m.freeBytes(r.msg)
 	}

@@ -40,14 +40,15 @@
 //  1. The origin gives it a number. An origin is a process, known by its name
 //     and epoch, and its numbers begin with 1.
 //  2. It is pushed: each node sends it λ·⌈log10(n+1)⌉ times to random members,
-//     in rounds of a tenth of the gossip interval (push.go, queue.go). Of a
-//     payload that is larger than a packet only an announcement is pushed, and
-//     each member fetches it over a stream (fetch.go).
+//     in rounds of a tenth of the gossip interval (push.go, queue.go). Under
+//     load, rounds are more frequent, unless a member lags behind. Of a payload
+//     that is larger than a packet only an announcement is pushed, and each
+//     member fetches it over a stream (fetch.go).
 //  3. It is delivered when all earlier ones of its origin were (origin.go).
 //  4. It is kept for 50 intervals (item.go). Meanwhile members compare lists of
 //     the broadcasts that they know, and send each other the missing ones
-//     (compare.go): in each interval while there are new ones, and whenever the
-//     marks in pings and acks differ (members.go).
+//     (compare.go): lists of the latest ones in each interval, and of all
+//     origins if the marks in pings and acks show a loss (mark.go).
 //  5. A missing broadcast delays the later ones for 25 intervals, for 5 if
 //     another member says that it is gone, and for 40 if it is being fetched.
 //     Then the gap is delivered. Questions leave none (void.go).

@@ -61,10 +61,10 @@ func (m *Machine) fetchLater(it *item) {
 // fetchersLag reports whether this node announces payloads faster than others
 // fetch them.
 func (m *Machine) fetchersLag() bool {
-	if m.self == nil || m.self.next <= maxUnfetched || m.cfg.Members.Len() < 2 {
+	if m.self == nil || m.cfg.Members.Len() < 2 {
 		return false
 	}
-	it := m.self.at(m.self.next - maxUnfetched)
+	it := m.self.before(maxUnfetched)
 	return it != nil && protocol.IsAnnounced(&it.b) && it.taken == 0 && m.now-it.came < m.intervals(unfetchedIntervals)
 }
 

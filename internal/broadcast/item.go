@@ -15,6 +15,7 @@ type item struct {
 	channel *channel      // while it is queued
 	size    int           // in a packet
 	came    time.Duration // when it came
+	pushed  time.Duration // when its origin, if that is this node, first sent it
 	via     string        // the member that sent it
 	missing bool          // it was announced, and its payload is not here yet
 	silent  bool          // it is kept for others, but not pushed

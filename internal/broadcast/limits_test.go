@@ -120,7 +120,7 @@ func TestPushesAreBounded(t *testing.T) {
 			t.Errorf("%d packets at %v", n, when)
 		}
 	}
-	if len(at) > 7 {
+	if len(at) > 26 {
 		t.Errorf("%d rounds in 100 ms", len(at))
 	}
 }

@@ -99,6 +99,8 @@ type Machine struct {
 	nextReview          time.Duration
 	lastPush            time.Duration
 	crowdedUntil        time.Duration // an interval after this node last had to wait with a broadcast
+	busyUntil           time.Duration // an interval after the last round that was full
+	outran              time.Duration // when this node last outran a member; see outruns
 	lastStream          time.Duration // when broadcasts were last pushed over a stream
 	lastNews            time.Duration // when the last broadcast came that was new
 	cursor              int           // the origin at which the next list begins
@@ -122,6 +124,7 @@ func New(cfg Config, now time.Duration) *Machine {
 		cfg: cfg, now: now, seq: uint32(cfg.Members.Local().Epoch),
 		endings: make(map[string]ending), nextReview: noDeadline, difference: difference{due: noDeadline},
 		nextPush: noDeadline, nextSweep: noDeadline, lastPush: now - cfg.Interval, lastStream: now - cfg.Interval, lastNews: now - cfg.Interval*compareFor,
+		outran: now - cfg.Interval*maxBurst/slowWindow,
 	}
 	return m
 }

@@ -56,6 +56,11 @@ const (
 	// comparisons bring them, and have to hold the later ones meanwhile.
 	maxBurst       = maxAhead / 4
 	burstIntervals = 2
+	// slowWindow is the maximum number of its broadcasts that a process queues
+	// when it has just outrun a member. It grows by as many in each interval.
+	// For slowFor intervals, the process also sends at the usual pace.
+	slowWindow = 64
+	slowFor    = 3
 	// patience is the number of intervals for which a missing broadcast
 	// delays the later ones. shortPatience applies if it is known to be
 	// gone.
@@ -88,6 +93,9 @@ func (o *origin) at(seq uint64) *item {
 	}
 	return nil
 }
+
+// before returns the broadcast that is n numbers below next, if it is kept.
+func (o *origin) before(n uint64) *item { return o.at(o.next - min(n, o.next)) }
 
 func (o *origin) has(seq uint64) bool { return seq < o.next || o.at(seq) != nil }
 

@@ -163,9 +163,14 @@ func (q *queue) worst() *item {
 // round is one or more packets to one member.
 type round struct {
 	to     string
+	now    time.Duration
 	after  time.Duration // earlier broadcasts are not for the member
 	number uint64
+	least  int // broadcasts that were sent less often are left out
 	limit  int // number of times that each broadcast is sent
+	// ownLimit replaces limit for the broadcasts of self.
+	self     *origin
+	ownLimit int
 }
 
 func (q *queue) round(to string, limit int) round {
@@ -181,7 +186,7 @@ func (q *queue) fill(dst []wire.Broadcast, room int, r *round) []wire.Broadcast 
 		if q.turn >= len(q.channels) {
 			q.turn = 0
 		}
-		it := q.channels[q.turn].first(r.number, q.packets)
+		it := q.channels[q.turn].first(r, q.packets)
 		q.turn++
 		switch {
 		case it == nil:
@@ -199,16 +204,23 @@ func (q *queue) fill(dst []wire.Broadcast, room int, r *round) []wire.Broadcast 
 		}
 		idle = 0
 		it.served = r.number
-		q.count(it, r.limit)
+		if it.origin == r.self {
+			if it.sent == 0 {
+				it.pushed = r.now
+			}
+			q.count(it, r.ownLimit)
+		} else {
+			q.count(it, r.limit)
+		}
 	}
 	return dst
 }
 
 // first returns the next broadcast for a round that was not tried for the
 // packet. Those that the round has served are at the ends of the lists.
-func (c *channel) first(round, packet uint64) *item {
-	for i := range c.lists {
-		for it := c.lists[i].front; it != nil && it.served != round; it = it.next {
+func (c *channel) first(r *round, packet uint64) *item {
+	for i := r.least; i < len(c.lists); i++ {
+		for it := c.lists[i].front; it != nil && it.served != r.number; it = it.next {
 			if it.tried != packet {
 				return it
 			}

@@ -69,13 +69,18 @@ func (m *Machine) ownOrigin() *origin {
 }
 
 // isBurst reports whether this node broadcasts faster than others can put in
-// order.
+// order, or can get.
 func (m *Machine) isBurst() bool {
-	if m.self == nil || m.self.next <= maxBurst {
+	if m.self == nil {
 		return false
 	}
-	it := m.self.at(m.self.next - maxBurst)
-	return it != nil && (it.queued || m.now-it.came < m.intervals(burstIntervals))
+	// The window opens slowly, since a burst would outrun the member again.
+	window := min(slowWindow*uint64(1+(m.now-m.outran)/m.cfg.Interval), maxBurst)
+	if it := m.self.before(window); it != nil && it.queued {
+		return true
+	}
+	it := m.self.before(maxBurst)
+	return it != nil && m.now-it.came < m.intervals(burstIntervals)
 }
 
 // MaxPayload returns the maximum size of a payload on that channel and with

@@ -10,6 +10,7 @@ import (
 // audience checks that each broadcast reaches each listener once, and in the
 // order of its speaker.
 type audience struct {
+	bytes     int // of each payload
 	speakers  []speaker
 	listeners []listener
 }
@@ -29,7 +30,7 @@ type listener struct {
 }
 
 func newAudience(n int) *audience {
-	a := &audience{speakers: make([]speaker, n), listeners: make([]listener, n)}
+	a := &audience{bytes: payloadBytes, speakers: make([]speaker, n), listeners: make([]listener, n)}
 	for i := range a.listeners {
 		a.listeners[i].heard, a.listeners[i].last = make([][]bool, n), make([]uint32, n)
 	}
@@ -38,7 +39,7 @@ func newAudience(n int) *audience {
 
 // next returns the next payload for a speaker to send.
 func (a *audience) next(speaker int, now time.Duration) []byte {
-	payload := make([]byte, payloadBytes)
+	payload := make([]byte, a.bytes)
 	binary.BigEndian.PutUint32(payload, uint32(speaker))
 	binary.BigEndian.PutUint32(payload[4:], a.speakers[speaker].said.Add(1))
 	binary.BigEndian.PutUint64(payload[8:], uint64(now))
@@ -51,7 +52,7 @@ func (a *audience) hear(at int, payload []byte, now time.Duration) {
 	l := &a.listeners[at]
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if len(payload) != payloadBytes {
+	if len(payload) != a.bytes {
 		l.repeated++
 		return
 	}
@@ -77,12 +78,13 @@ func (a *audience) hear(at int, payload []byte, now time.Duration) {
 
 // tally is the sum over all speakers and listeners.
 type tally struct {
+	members                            int
 	sent, missing, repeated, unordered int
 	took                               []time.Duration // the time of each delivery
 }
 
 func (a *audience) tally() *tally {
-	t := &tally{sent: a.said(), missing: a.missing()}
+	t := &tally{members: len(a.listeners), sent: a.said(), missing: a.missing()}
 	for i := range a.listeners {
 		l := &a.listeners[i]
 		l.mu.Lock()

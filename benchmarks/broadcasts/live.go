@@ -34,7 +34,7 @@ func live(ctx context.Context, b *bench, through string, rate int) error {
 	b.Title("%d real nodes in one process, %s, defaults of LAN", nodes, through)
 	b.Note("Each node sends its share of the rate for %v, and its Delegate receives. The rate doubles from %d to %d a second as long as the process", length, firstRate, lastRate)
 	b.Note("uses at most %d %% of the processors and its timers are rarely late by %v or more, unless -rate fixes it. The times depend on the machine and its load.", spareShare, spareDelay)
-	g, err := gather(ctx, through, b.Seed)
+	g, err := gather(ctx, through, nodes, b.Seed)
 	if err != nil {
 		return fmt.Errorf("real, %s: %w", through, err)
 	}
@@ -83,8 +83,8 @@ func (e *ear) NotifyBroadcast(_ swim.Member, _ string, payload []byte) {
 	e.g.audience.Load().hear(e.at, payload, time.Since(e.g.began))
 }
 
-// gather starts the nodes and waits until all know each other.
-func gather(ctx context.Context, through string, seed uint64) (_ *gathering, err error) {
+// gather starts some nodes and waits until all know each other.
+func gather(ctx context.Context, through string, nodes int, seed uint64) (_ *gathering, err error) {
 	ctx, cancel := context.WithTimeout(ctx, joinPatience)
 	defer cancel()
 	g := &gathering{began: time.Now()}

@@ -2,12 +2,13 @@
 // TLS and behind an address translator, with and without loss, each member has
 // to get each one once and in order, or be told of the gap, while others join and
 // leave. In a cluster of 64, a thousand a second have to reach all, and must not
-// delay the news about members.
+// delay the news about members. One of 8 members sends 2000 large ones a second.
 //
 //	go run ./broadcasts                  everything, in about four minutes
 //	go run ./broadcasts -quick           shorter, in about a minute
 //	go run ./broadcasts -run simulator   one experiment
 //	go run ./broadcasts -run real -rate 1000 -transport udp
+//	go run ./broadcasts -run sender -rate 3000
 //
 // It ends with status 1 if a broadcast is missing, repeated or out of order.
 package main
@@ -38,9 +39,9 @@ type bench struct {
 
 func main() {
 	var f flags
-	flag.IntVar(&f.rate, "rate", 0, "broadcasts a `second` of real nodes; 0 begins with 125 and doubles as long as the machine has capacity")
+	flag.IntVar(&f.rate, "rate", 0, "broadcasts a `second` of real nodes; 0 begins with 125 and doubles as long as the machine has capacity, and is 2000 for the experiment sender")
 	flag.StringVar(&f.transport, "transport", "", "`network` of real nodes, memory or udp; both in turn if empty")
-	o := report.Parse("contract", "simulator", "relay", "real")
+	o := report.Parse("contract", "simulator", "relay", "real", "sender")
 	b := &bench{o, report.New(o)}
 	err := f.run(report.Context(), b)
 	if b.Flush(); err != nil {
@@ -75,6 +76,7 @@ func (f *flags) run(ctx context.Context, b *bench) error {
 	for _, transport := range transports {
 		parts = append(parts, part{"real", pick(b, 8*time.Second, 20*time.Second), func() error { return live(ctx, b, transport, f.rate) }})
 	}
+	parts = append(parts, part{"sender", pick(b, 4*time.Second, 12*time.Second), func() error { return oneSender(ctx, b, f.rate) }})
 	parts = slices.DeleteFunc(parts, func(p part) bool { return !b.Wants(p.experiment) })
 	var errs []error
 	for p := range progress.Parts(b.Progress, parts, func(p part) time.Duration { return p.takes }) {
@@ -113,7 +115,7 @@ func (b *bench) adder(experiment, setting string) func(metric string, value floa
 func (b *bench) addTally(experiment, setting string, t *tally) error {
 	add := b.adder(experiment, setting)
 	add("broadcasts sent", float64(t.sent), "", "", "")
-	add("deliveries", float64(len(t.took)), "", fmt.Sprint(t.sent*(nodes-1)), "each to all others")
+	add("deliveries", float64(len(t.took)), "", fmt.Sprint(t.sent*(t.members-1)), "each to all others")
 	add("missing", float64(t.missing), "", "0", "aim")
 	add("repeated", float64(t.repeated), "", "0", "aim")
 	add("out of order", float64(t.unordered), "", "0", "aim")

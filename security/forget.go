@@ -46,9 +46,9 @@ const (
 )
 
 // sweep shrinks the quiet sessions, and forgets those that have ended. It
-// forgets none while no peer agrees with the clock, since their senders could
-// not be admitted again.
-func (t *sessions) sweep(now reading) {
+// forgets none unless a peer has just agreed with the clock: with a wrong clock,
+// their senders could not be admitted again.
+func (t *sessions) sweep(now reading, agreed bool) {
 	if (now.mono - t.swept).Abs() < sweepEvery { // virtual time can be negative
 		return
 	}
@@ -65,7 +65,7 @@ func (t *sessions) sweep(now reading) {
 			}
 		}
 	}
-	if t.clock.vouched && len(t.known) > spareSessions {
+	if agreed && len(t.known) > spareSessions {
 		t.forgetEnded(now, silence)
 	}
 }

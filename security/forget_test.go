@@ -218,6 +218,27 @@ func TestNodeWithAWrongClockForgetsNothing(t *testing.T) {
 	}
 }
 
+// The clock has gone wrong in steps that are too small to notice, while the
+// node was cut off.
+func TestNodeWithADriftedClockForgetsNothing(t *testing.T) {
+	c, own := newChurn(t), newClock()
+	own.on(c.node)
+	var peers []*KeyedSealer
+	for range 2 * spareSessions {
+		peers = append(peers, c.peer())
+		c.hear(peers[len(peers)-1], nil)
+	}
+	for range 3 {
+		own.pass(leastSilence)
+		c.clock.pass(leastSilence)
+		own.set(defaultMaxSkew / 2)
+		c.hear(c.node, nil)
+	}
+	for _, p := range peers {
+		c.hear(p, nil)
+	}
+}
+
 // The node hears two random members in each probe interval, so many are silent
 // for longer than leastSilence.
 func TestLargeClusterStaysKnown(t *testing.T) {

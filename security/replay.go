@@ -50,14 +50,15 @@ func (t *sessions) accept(a *arrival) error {
 	if w.newest == a.counter {
 		s.latest = stamp
 	}
+	own := slices.Contains(t.ours[:], a.id)
 	switch {
-	case slices.Contains(t.ours[:], a.id):
+	case own:
 	case s.agreed:
 		t.clock.vouched = true
 	case w.newest == a.counter:
 		t.clock.follow(stamp, false, t.maxSkew)
 	}
-	t.sweep(now)
+	t.sweep(now, s.agreed && !own)
 	return nil
 }
 

@@ -3,6 +3,7 @@ package ring
 import (
 	"context"
 	"fmt"
+	"runtime"
 	"slices"
 	"testing"
 	"testing/synctest"
@@ -204,6 +205,28 @@ func TestFollowRemovesMembersThatLeaveAtOnce(t *testing.T) {
 		time.Sleep(time.Minute)
 		if got := names(r.Snapshot().Members()); got != "node-0 node-1 node-2" {
 			t.Errorf("the ring has %s", got)
+		}
+	})
+}
+
+// The member leaves before the goroutines of the ring have run.
+func TestFollowDropsAMemberThatLeavesAtOnce(t *testing.T) {
+	testenv.Sequential(t)
+	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
+	synctest.Test(t, func(t *testing.T) {
+		c := swimtest.NewCluster(t, 2, nil)
+		rings := make([]*Ring, 1000)
+		for i := range rings {
+			rings[i] = Follow(t.Context(), c.Nodes[0], Options{Weight: func(swim.Member) int { return 0 }})
+		}
+		if err := c.Nodes[1].Leave(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		time.Sleep(time.Second)
+		for i, r := range rings {
+			if got := names(r.Snapshot().Members()); got != "node-0" {
+				t.Fatalf("ring %d has %q", i, got)
+			}
 		}
 	})
 }

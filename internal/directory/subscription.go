@@ -122,11 +122,9 @@ func (s *Subscription) Behind(version uint64, name string) bool {
 	return false
 }
 
-// Follow sends the events of all changes on a channel, until ctx ends, or until
+// Follow sends the events of a subscription on a channel, until ctx ends, or until
 // stopped is closed and the last event was received.
-func Follow[E any](ctx context.Context, d *Directory, stopped <-chan struct{}, events chan<- E, convert func(*Event) E) {
-	s := d.Subscribe()
-	defer s.Close()
+func Follow[E any](ctx context.Context, s *Subscription, stopped <-chan struct{}, events chan<- E, convert func(*Event) E) {
 	for last := false; !last; {
 		select {
 		case <-ctx.Done():

@@ -71,7 +71,8 @@ func (a *asking) next() (Answer, bool) {
 		a.mu.Lock()
 		if len(a.unread) > 0 {
 			answer := a.unread[0]
-			a.unread = slices.Delete(a.unread, 0, 1)
+			a.unread[0] = Answer{} // frees the payload
+			a.unread = a.unread[1:]
 			a.unreadBytes -= len(answer.Payload)
 			a.mu.Unlock()
 			return answer, true

@@ -196,3 +196,12 @@ func (s *slots) len() int {
 	defer s.mu.Unlock()
 	return s.used
 }
+
+// Moving the other answers forward would make a late reader quadratic.
+func TestReadingAnAnswerMovesNoOther(t *testing.T) {
+	unread := []Answer{{Payload: []byte("first")}, {Payload: []byte("second")}}
+	a := &asking{unread: unread}
+	if first, _ := a.next(); string(first.Payload) != "first" || unread[0].Payload != nil || &a.unread[0] != &unread[1] {
+		t.Errorf("after %q, the queue has %q and %q", first.Payload, unread[0].Payload, unread[1].Payload)
+	}
+}

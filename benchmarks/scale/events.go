@@ -147,11 +147,11 @@ func (e *experiment) pick(n int) []int {
 }
 
 // measure causes an event, and waits until all agree and their traffic has ended.
-// The time until they agree runs from the end of cause.
+// The time until they agree runs from the end of cause. Mistakes since the last
+// event count for this one.
 func (e *experiment) measure(cause func()) cost {
 	_, e.before = e.sent()
 	e.cost, e.lastSecond, e.mostInSecond = cost{}, e.before, 0
-	e.census.takeMistakes()
 	cause()
 	for began := e.cost.lasted; !e.census.agrees(); e.cost.agreed = e.cost.lasted - began {
 		if e.cost.agreed > maxAgreement {

@@ -34,8 +34,8 @@ func (m *Machine) pushInterval() time.Duration {
 // hurries reports whether rounds are more frequent than usual.
 func (m *Machine) hurries() bool { return m.now < m.busyUntil && !m.outruns() }
 
-// outruns reports whether a member has recently lacked more broadcasts of this
-// node than a comparison repairs. The network loses many packets, or the member
+// outruns reports whether a member has recently lacked more broadcasts than a
+// comparison repairs, some of them from this node. The network loses many packets, or the member
 // or those that relay to it are slow, as earlier versions are. Going on at full
 // speed would end in gaps.
 func (m *Machine) outruns() bool { return m.now-m.outran < m.intervals(slowFor) }

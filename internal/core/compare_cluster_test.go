@@ -214,8 +214,8 @@ func TestComparisonsOnABadNetwork(t *testing.T) {
 	p.agree(all)
 }
 
-// Failed members are compared too. A node that regards a member as live gets a
-// suspicion, which the member can refute. Of two failures, both nodes keep the
+// Failed members are compared too. A node that regards a member as live probes it,
+// and then hears of the failure from its relay. Of two failures, both nodes keep the
 // same one.
 func TestComparisonsOfTheDead(t *testing.T) {
 	for _, streams := range []bool{true, false} {
@@ -229,9 +229,10 @@ func TestComparisonsOfTheDead(t *testing.T) {
 			p.tell(x, phantom(1, 3, wire.Failed), phantom(2, 0, wire.Left), phantom(3, 0, wire.Failed), phantom(4, 0, wire.Failed))
 			p.tell(y, phantom(1, 1, wire.Alive), phantom(3, 0, wire.Left), phantom(4, 1, wire.Alive))
 			p.compare()
+			p.s.Run(p.s.Now() + 1500*time.Millisecond)
 			what := fmt.Sprintf("streams %v, the other way %v", streams, swap)
 			for row, want := range map[int][2]wire.State{
-				1: {wire.Failed, wire.Suspect}, 2: {wire.Left, wire.Left}, 3: {wire.Left, wire.Left}, 4: {wire.Alive, wire.Alive},
+				1: {wire.Failed, wire.Failed}, 2: {wire.Left, wire.Left}, 3: {wire.Left, wire.Left}, 4: {wire.Alive, wire.Alive},
 			} {
 				m, _ := x.M.Member(phantom(row, 0, 0).Name)
 				n, _ := y.M.Member(phantom(row, 0, 0).Name)

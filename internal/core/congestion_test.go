@@ -26,7 +26,11 @@ func TestCongestionLimitsChecks(t *testing.T) {
 	}{
 		{"no sign", func(*bench, []core.Packet) {}, false},
 		{"short pause", func(b *bench, _ []core.Packet) { b.m.Resumed(b.now, 50*time.Millisecond) }, false},
-		{"long pause", func(b *bench, _ []core.Packet) { b.m.Resumed(b.now, time.Second) }, true},
+		{"long pause", func(b *bench, _ []core.Packet) { b.m.Resumed(b.now, time.Second) }, false},
+		{"two long pauses", func(b *bench, _ []core.Packet) {
+			b.m.Resumed(b.now, time.Second)
+			b.m.Resumed(b.now, 900*time.Millisecond)
+		}, true},
 		{"one is late", func(b *bench, old []core.Packet) { b.ack(old[0]); b.ack(old[0]) }, false},
 		{"two are late", func(b *bench, old []core.Packet) { b.ack(old[0]); b.ack(old[1]) }, true},
 	} {
@@ -44,7 +48,7 @@ func TestCongestionLimitsChecks(t *testing.T) {
 				return b.m.Stats().Probes - before
 			}
 			test.sign(b, old)
-			if n := probes(2900 * time.Millisecond); n <= 12 != test.congested {
+			if n := probes(2900 * time.Millisecond); n <= 20 != test.congested {
 				t.Errorf("%d probes in three periods of silence", n)
 			}
 			if n := probes(20 * time.Second); n < 50 {

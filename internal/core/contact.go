@@ -135,7 +135,7 @@ func (m *Machine) endIsolation() {
 	if m.health.NoteAnswer(); isolated {
 		m.out.event(Event{Kind: Reconnected})
 		m.leaveSolitude()
-		if m.isLarge() && !m.savesCalls() {
+		if m.isLarge() && !m.health.Overloaded() {
 			m.doubtAll()
 		}
 		m.resumeRollCall()
@@ -205,8 +205,6 @@ func (m *Machine) needsAnswer(known bool, u *wire.Update) bool {
 	vouched := m.in.answer || m.in.from != wire.Self && m.table.row(m.in.from).present() == 1
 	unanswered := u.State == wire.Alive && u.Cause != 0
 	switch {
-	case m.savesCalls():
-		return false
 	case m.isLarge() && !known: // if many join at once, each node would ask them all
 		return unanswered && m.in.answer
 	case m.health.Isolated(), !known && unanswered:

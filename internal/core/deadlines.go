@@ -17,6 +17,7 @@ type suspicions struct {
 	// refutedLate is the last time that a suspect refuted after the minimum
 	// timeout.
 	refutedLate time.Duration
+	manyUntil   time.Duration // see manyAccused
 }
 
 func (q *suspicions) of(ref wire.Ref) *suspicion { return q.byRef[ref] }

@@ -53,7 +53,11 @@ func (m *Machine) applyDismissal(u *wire.Update, fromList, spread bool) {
 	}
 	verdict := *u
 	verdict.Cause = wire.Silent
-	m.applyClaim(&verdict, fromList || !m.hadTimeToRefute(u), spread)
+	// The suspicion does not wait for a probe, since the dismissal is kept with it.
+	if _, live := m.table.findPeer(u.Name); live && (fromList || !m.hadTimeToRefute(u)) {
+		verdict.State, verdict.From = wire.Suspect, ""
+	}
+	m.applyClaim(&verdict, false, spread)
 	if ref, ok := m.table.find(u.Name); ok && ref != wire.Self {
 		m.noteDismissal(ref, dismissal{u.From, u.Epoch, u.Incarnation}, spread)
 	}

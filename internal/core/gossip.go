@@ -13,7 +13,9 @@ import (
 //
 // Rounds are a GossipInterval apart, so that updates share packets. They are
 // quick when waiting would save little: while updates are rare, which makes
-// them news, and while packets are full.
+// them news, and while packets are full. In a storm among many members, an update
+// waits at most half an interval for its first round, or its hops would add up to
+// more than a second.
 type gossip struct {
 	*env
 	table    *table
@@ -25,7 +27,7 @@ type gossip struct {
 	last  time.Duration // time of the last one
 	soon  time.Duration // earliest time of a quick one
 	quick int           // the number of quick rounds that news has left
-	fresh bool          // news has had no round yet
+	fresh bool          // an update has had no round yet
 
 	updates load // of all updates
 	ends    load // of those that hurry is called for
@@ -36,9 +38,10 @@ type gossip struct {
 
 // gossipDetector is the part of the failure detector that gossip uses.
 type gossipDetector interface {
-	gossipTargets(n int, news bool) []wire.Ref
+	gossipTargets(n int, fresh bool) []wire.Ref
 	blocksPackets(ref wire.Ref) bool
 	gossipsInPings() bool
+	manyAccused() bool
 	ping(ref wire.Ref, seq uint32)
 	pingStream(ref wire.Ref, seq uint32) *wire.Message
 }
@@ -66,24 +69,35 @@ func (g *gossip) piggyback(msg *wire.Message) {
 // λ·⌈log10(n+1)⌉, so that it reaches all members with high probability (SWIM
 // 4.1). Below 100 members it is one logarithm more: with 6 transmissions and 64
 // members, one update in seven misses a member, and with 9, one in a hundred.
-// Each miss costs seconds and a comparison of member lists. For news, it is one
-// more again: with 9 transmissions, one update in forty among 128 members would
-// be known to all but one within 0.1 s, and to that one after ten.
+// Each miss costs seconds and a comparison of member lists.
+//
+// News without the ring gets one more again: with 9 transmissions, one update in
+// forty among 128 members would be known to all but one within 0.1 s, and to
+// that one after ten. With the ring, many accusations get one less. A node that
+// misses a suspicion still hears the verdict, and the reverse.
 func (g *gossip) transmitLimit() int {
 	rounds := ceilLog10(uint64(g.table.live) + 1)
 	if rounds <= 2 {
 		rounds++
 	}
-	if g.quick > 0 {
+	switch {
+	case !g.hasRing() && g.quick > 0:
 		rounds++
+	case g.hasRing() && g.detector.manyAccused():
+		rounds = max(rounds-1, 2)
 	}
 	return max(g.RetransmitMult, 1) * max(rounds, 1)
 }
+
+// hasRing reports whether fresh updates go to the neighbour on the ring.
+func (g *gossip) hasRing() bool { return g.cfg.RingNews && g.hasRounds() && g.GossipFanout > 1 }
 
 const (
 	// quickRounds is the maximum number of rounds in a GossipInterval, and
 	// of quick rounds for one update.
 	quickRounds = 10
+	// fewHops is the number of members up to which a storm keeps the interval.
+	fewHops = 32
 	// maxGossipRate is the maximum number of bytes per second in quick
 	// rounds.
 	maxGossipRate = 128 << 10
@@ -125,13 +139,17 @@ func (g *gossip) disseminate(u wire.Update) {
 		return
 	}
 	g.cfg.Disseminator.Add(u)
-	g.restAt = noDeadline
+	g.restAt, g.fresh = noDeadline, true
 	if !g.hasRounds() {
 		return
 	}
 	g.next = min(g.next, max(g.now, g.last+g.GossipInterval))
-	if g.updates.add(g.now, g.window(), maxNews) && !g.steady() {
+	switch news := g.updates.add(g.now, g.window(), maxNews); {
+	case g.steady() || g.detector.manyAccused():
+	case news:
 		g.startQuickRounds()
+	case g.table.live > fewHops:
+		g.next = min(g.next, max(g.now, g.soon, g.last+g.GossipInterval/2))
 	}
 }
 
@@ -147,7 +165,7 @@ func (g *gossip) hurry() {
 // startQuickRounds starts as many quick rounds as it takes to send a new update
 // as often as it should be.
 func (g *gossip) startQuickRounds() {
-	g.quick, g.fresh = 1, true // transmitLimit depends on quick
+	g.quick = 1 // transmitLimit depends on quick
 	g.quick = min(1+g.transmitLimit()/g.GossipFanout, quickRounds)
 	g.next = min(g.next, max(g.now, g.soon))
 }

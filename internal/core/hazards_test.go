@@ -167,7 +167,7 @@ func TestForgedDepartureIsRefuted(t *testing.T) {
 
 // Hazard: after a partition, each half has declared the other one failed, and
 // the first sync declares all members failed. A failure in a member list only
-// counts as a suspicion without an accuser, which the member can refute.
+// counts as a suspicion without an accuser, after a check that the member can answer.
 func TestFailureInListOnlySuspects(t *testing.T) {
 	for _, kind := range []uint8{protocol.Sync, protocol.SyncReply} {
 		b := newBench(t)
@@ -175,10 +175,14 @@ func TestFailureInListOnlySuspects(t *testing.T) {
 		b.receiveFrom(core.Path{Addr: addr("c"), Stream: true}, "c", wire.Message{Kind: kind, Seq: 1, Updates: []wire.Update{
 			claim("b", 0, wire.Failed, "c"), claim("d", 0, wire.Failed, "c"),
 		}})
-		b.want("b", wire.Suspect, 0)
+		b.want("b", wire.Alive, 0)
 		b.want("d", wire.Failed, 0) // never known as alive
-		if e := b.events[0]; e.By != "" {
-			t.Errorf("the suspicion of %s is by %q", e.After.Name, e.By)
+		b.until(b.now + time.Second)
+		b.want("b", wire.Suspect, 0)
+		for _, u := range about("b", plain(b.until(b.now+300*time.Millisecond))) {
+			if u.From == "c" {
+				t.Errorf("the suspicion of b is by %q", u.From)
+			}
 		}
 		b.gossip("b", claim("b", 1, wire.Alive, ""))
 		b.want("b", wire.Alive, 1)

@@ -1,8 +1,6 @@
 package core
 
 import (
-	"slices"
-
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/wire"
 )
@@ -42,15 +40,14 @@ func (m *Machine) nextTarget() (wire.Ref, bool) {
 }
 
 // gossipTargets returns the members for a round of gossip, like pick. Random ones
-// alone miss a member now and then, so news also goes round the ring.
-func (m *Machine) gossipTargets(n int, news bool) []wire.Ref {
+// alone miss a member now and then, so fresh updates also go round the ring. The
+// neighbour is first, because its packet gets the updates that were sent least.
+func (m *Machine) gossipTargets(n int, fresh bool) []wire.Ref {
 	targets := m.pickHeard(n, wire.ForGossip, wire.Self)
-	if !news || !m.cfg.RingNews || len(targets) < 2 {
+	if !fresh || !m.cfg.RingNews || len(targets) < 2 {
 		return targets
 	}
-	if next := m.neighbour.find(&m.table); next != wire.Self && !m.spares(next) && !slices.Contains(targets, next) {
-		targets[len(targets)-1] = next
-	}
+	m.prefer(targets, m.neighbour.find(&m.table), wire.Self)
 	return targets
 }
 

@@ -38,6 +38,12 @@ func (m *Machine) inOutage() bool {
 	return m.now < m.outage.until || 2*len(m.suspicions.heap) > m.table.peers()
 }
 
+// manyAccused reports whether many members are suspect together, or were until
+// their verdicts. The bytes of each node then grow with their number, so it
+// saves those that a single failure can afford: quick rounds, gossip to
+// suspects, and last calls by several accusers.
+func (m *Machine) manyAccused() bool { return m.now < m.suspicions.manyUntil }
+
 // noteRefusal records that a port has begun to refuse connections.
 func (o *outage) noteRefusal() { o.refused = true }
 

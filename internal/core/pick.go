@@ -1,6 +1,10 @@
 package core
 
-import "github.com/swim-go/swim/wire"
+import (
+	"slices"
+
+	"github.com/swim-go/swim/wire"
+)
 
 // picker chooses members to send to. The parts of the Machine leave that to the
 // detector, which knows the members that are likely to respond.
@@ -30,6 +34,39 @@ func (m *Machine) pick(n int, purpose wire.Purpose, except wire.Ref) []wire.Ref 
 		kept = append(kept, ref)
 	}
 	return kept
+}
+
+// spareSample is the number of members that replace silent ones in a pick.
+const spareSample = 32
+
+// pickHeard is pick without silent members. Only the rule FewPackets leaves them
+// out if there are too few others.
+func (m *Machine) pickHeard(n int, purpose wire.Purpose, except wire.Ref) []wire.Ref {
+	isSilent := func(ref wire.Ref) bool {
+		return m.spares(ref) || m.manyAccused() && m.table.row(ref).state == wire.Suspect
+	}
+	picked := m.pick(n, purpose, except)
+	if !slices.ContainsFunc(picked, isSilent) {
+		return picked
+	}
+	if picked = slices.DeleteFunc(m.pick(n+spareSample, purpose, except), isSilent); len(picked) < n && !m.FewPackets {
+		return m.pick(n, purpose, except)
+	}
+	return picked[:min(n, len(picked))]
+}
+
+// prefer puts a member before the other picked ones, unless it is except. If it
+// was none of them, the last one is dropped.
+func (m *Machine) prefer(picked []wire.Ref, ref, except wire.Ref) {
+	if len(picked) == 0 || ref == except || !m.table.peer(ref) || m.spares(ref) {
+		return
+	}
+	i := slices.Index(picked, ref)
+	if i < 0 {
+		i = len(picked) - 1
+	}
+	copy(picked[1:], picked[:i])
+	picked[0] = ref
 }
 
 // pickResponsive is pick during an outage. The member that this node heard last

@@ -108,7 +108,16 @@ func (m *Machine) applyClaims(from Path, msg *wire.Message) {
 		m.table.reserve(n) // this node joins: nearly all are new
 		m.out.reserveEvents(n)
 	}
+	// Only the first accusations in a long list are checked, and all members need
+	// their turn. The update of the sender stays first.
+	shift := 0
+	if isSync && len(msg.Updates) > maxExtraProbes {
+		shift = m.rng.IntN(len(msg.Updates))
+	}
 	for i := range msg.Updates {
+		if i > 0 {
+			i = 1 + (i-1+shift)%(len(msg.Updates)-1)
+		}
 		if u := &msg.Updates[i]; isDismissal(u) {
 			m.applyDismissal(u, isSync, spread)
 		} else {

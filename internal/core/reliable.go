@@ -21,7 +21,8 @@ type reliableSend struct {
 	sentAt  time.Duration // the first time
 	retryAt time.Duration // noDeadline if the process is gone
 	endAt   time.Duration
-	refused bool // the port of the member has refused its stream
+	paused  time.Duration // the sum of the pauses since sentAt
+	refused bool          // the port of the member has refused its stream
 }
 
 // receivedID identifies a payload that this node has received. Its number is not
@@ -49,11 +50,11 @@ type reliableQueue struct {
 const (
 	// maxReliable is the maximum number of payloads without a receipt.
 	maxReliable = 1 << 14
-	// maxReceivedIDs is the number of IDs that are remembered, so that no
-	// payload is delivered twice. It suffices for 2,000 payloads a second
-	// during SendTimeout. Each ID takes about 60 bytes.
+	// maxReceivedIDs is the number of IDs in a generation, which are remembered
+	// so that no payload is delivered twice. It suffices for 2,000 payloads a
+	// second during SendTimeout. Each ID takes about 60 bytes.
 	maxReceivedIDs = 1 << 16
-	// rememberFor is the minimum time for which those IDs are remembered. It
+	// rememberFor is the time after which a generation ends at the latest. It
 	// is far above SendTimeout, since the clock of a paused sender stands still.
 	rememberFor = time.Hour
 	// SendTimeout is the time after which a payload fails.
@@ -124,6 +125,21 @@ func (ms *messages) transmit(p *reliableSend) {
 		p.retryAt = ms.now + 2*ms.ProbeTimeout<<min(p.tries, 5)
 	}
 	p.tries++
+}
+
+// notePause gives up the pending payloads after pauses so long that their
+// receivers may have forgotten them, and would deliver them twice.
+func (ms *messages) notePause(pause time.Duration) {
+	if ms.reliable == nil {
+		return
+	}
+	for i := range ms.reliable.pending {
+		p := &ms.reliable.pending[i]
+		if p.paused += pause; p.paused >= rememberFor/2 {
+			p.endAt = ms.now
+			ms.reliable.expect(ms.now)
+		}
+	}
 }
 
 // tick sends payloads again that were not acknowledged in time.

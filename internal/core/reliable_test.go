@@ -180,3 +180,19 @@ func TestLettersAreBounded(t *testing.T) {
 		}
 	}
 }
+
+// The receiver forgets the ID of a payload after an hour, so a sender that was
+// paused for long must not repeat it.
+func TestLongPauseEndsLetters(t *testing.T) {
+	for pause, repeats := range map[time.Duration]bool{time.Minute: true, 25 * time.Minute: false} {
+		b := newBench(t, noProbes)
+		b.meet("b")
+		b.sendReliable("b")
+		for range 3 {
+			b.m.Resumed(b.now, pause)
+		}
+		if sent := of(protocol.User, plain(b.until(2*time.Second))); len(sent) > 0 != repeats {
+			t.Errorf("after three pauses of %v it is sent %d times more", pause, len(sent))
+		}
+	}
+}

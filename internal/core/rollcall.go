@@ -41,7 +41,6 @@ type rollCall struct {
 	lost, lostSince time.Duration
 	// more reports that members with a private state may wait for a call.
 	more   bool
-	pingAt time.Duration // see pingPrivate
 	sample sample
 }
 
@@ -119,8 +118,8 @@ func (m *Machine) askSoon(ref wire.Ref) {
 		if i := c.find(ref); i >= 0 { // it has just changed, so it may answer now
 			c.calls[i].tries = min(c.calls[i].tries, callTries-1)
 			m.sendCall(&c.calls[i], c.seq)
-		} else if len(c.calls) < maxCalls && !m.savesCalls() {
-			m.startCall(ref, false)
+		} else if m.mayCall() {
+			m.startCall(call{ref: ref})
 		} else {
 			c.more, c.next = true, min(c.next, m.now+m.ProbeInterval)
 		}
@@ -133,7 +132,7 @@ func (m *Machine) askSoon(ref wire.Ref) {
 func (m *Machine) callAfterPause(pause time.Duration) {
 	c := &m.rollCall
 	stale := pause > StalePeriods*m.ProbeInterval
-	if m.savesCalls() && !stale {
+	if m.isLarge() && m.health.Congested() && !stale {
 		return
 	}
 	if m.now-c.lostSince > calmPeriods*m.ProbeInterval {
@@ -167,13 +166,15 @@ func (m *Machine) advanceRollCall() {
 		missed := m.endCalls()
 		for i := range c.calls {
 			k := &c.calls[i]
-			if k.tries++; k.scout && k.tries == callTries-1 && !m.isConnecting(k.ref) { // otherwise its host answers
+			// A roll call since the start of the scout has seen its cut. And a host
+			// that a connection waits for does answer.
+			if k.tries++; k.scout && k.tries == callTries-1 && c.last < m.now-m.ProbeInterval && !m.isConnecting(k.ref) {
 				m.wantRollCall()
 			}
 			if k.scout && k.tries < callTries-1 {
 				m.sendCall(k, c.seq)
 			}
-			if m.sendCall(k, c.seq); k.tries >= callTries-1 || k.scout {
+			if m.sendCall(k, c.seq); k.tries >= callTries-1 && !m.skipsCall(k) || k.scout {
 				m.relayCall(k.ref)
 			}
 			c.next = m.now + m.ProbeInterval/2
@@ -187,7 +188,6 @@ func (m *Machine) advanceRollCall() {
 	}
 	c.due = m.now + calmPeriods*m.ProbeInterval
 	switch {
-	case m.savesCalls():
 	case c.wanted, m.table.peers() == fewPeers: // of three, only one other could tell of a cut
 		c.last = m.now
 		m.callRoll()
@@ -201,18 +201,18 @@ func (m *Machine) advanceRollCall() {
 // packets are lost, most failed probes are no sign of a cut.
 func (m *Machine) scout(ref wire.Ref) {
 	c := &m.rollCall
-	if ref != wire.Self && c.due != noDeadline && !c.has(ref) && len(c.calls) < maxCalls && !m.savesCalls() && !m.FewPackets {
-		m.startCall(ref, false)
-		c.calls[len(c.calls)-1].scout = true
+	if ref != wire.Self && c.due != noDeadline && !c.has(ref) && m.mayCall() && !m.FewPackets {
+		m.startCall(call{ref: ref, scout: true})
 		m.relayCall(ref)
 	}
 }
 
-func (m *Machine) startCall(ref wire.Ref, sampled bool) {
+func (m *Machine) startCall(k call) {
 	c := &m.rollCall
 	c.seq, c.next = m.nextSeq(), min(c.next, m.now+m.ProbeInterval/2)
-	c.calls = append(c.calls, call{ref: ref, seq: c.seq, tries: 1, sampled: sampled})
-	if sampled {
+	k.seq, k.tries = c.seq, 1
+	m.health.NoteQuestion()
+	if c.calls = append(c.calls, k); k.sampled {
 		c.sample.size++
 	}
 	m.sendCall(&c.calls[len(c.calls)-1], c.seq)
@@ -222,7 +222,7 @@ func (m *Machine) startCall(ref wire.Ref, sampled bool) {
 // which would be used up on members that are cut off. One try uses a stream:
 // the first if packets are blocked, and otherwise a late one.
 func (m *Machine) sendCall(k *call, seq uint32) {
-	if k.tries > 1 && m.spares(k.ref) {
+	if k.tries > 1 && m.spares(k.ref) || m.skipsCall(k) {
 		return
 	}
 	c := &m.rollCall
@@ -268,6 +268,7 @@ func (m *Machine) ackCall(msg *wire.Message) bool {
 		c.sample.answered++
 	}
 	c.calls = slices.Delete(c.calls, i, i+1)
+	m.health.NoteAnswered()
 	m.show(ref, 0, protocol.Refuted)
 	m.weighSample()
 	m.callPrivate()
@@ -280,7 +281,7 @@ func (m *Machine) endCalls() (ended bool) {
 	c := &m.rollCall
 	missed, probes := 0, m.allowedProbes(maxCalls, false)
 	c.calls = slices.DeleteFunc(c.calls, func(k call) bool {
-		if k.tries < callTries && m.table.peer(k.ref) && !m.savesCalls() {
+		if k.tries < callTries && m.table.peer(k.ref) && !m.isOverloaded() {
 			return false
 		}
 		if k.sampled && m.table.row(k.ref).state == wire.Left {
@@ -288,12 +289,12 @@ func (m *Machine) endCalls() (ended bool) {
 		} else if k.sampled {
 			c.sample.missed++
 		}
-		if !m.table.peer(k.ref) || m.savesCalls() {
+		if !m.table.peer(k.ref) || m.isOverloaded() {
 			c.more = c.more || m.table.row(k.ref).private != 0
 			return true
 		}
 		alive := m.table.row(k.ref).state == wire.Alive
-		if m.doubt(k.ref) {
+		if m.doubt(k.ref) && !k.sampled { // weighSample judges those
 			missed++
 		}
 		waits := m.isConnecting(k.ref) && m.now < m.table.changed[k.ref]+solitudePeriods*m.ProbeInterval // it has not got the pings

@@ -19,19 +19,19 @@ func (m *Machine) callRoll() {
 	c := &m.rollCall
 	if !m.isLarge() {
 		for ref := range m.table.refs() {
-			if m.table.peer(ref) && !c.has(ref) && len(c.calls) < maxCalls {
-				m.startCall(ref, false)
+			if m.table.peer(ref) && !c.has(ref) && m.mayCall() {
+				m.startCall(call{ref: ref})
 			}
 		}
 		return
 	}
-	if len(c.calls) > maxCalls/2 || c.sample.size > 0 {
-		return // the calls before are not decided
+	if len(c.calls) > maxCalls/2 || c.sample.size > 0 || !m.maySample() {
+		return // the calls before are not decided, or there would be too few
 	}
 	c.sample.random = true
-	for len(c.calls) < maxCalls { // not by the Selector, which may prefer the zone of this node
+	for m.mayCall() { // not by the Selector, which may prefer the zone of this node
 		if ref := wire.Ref(m.rng.IntN(len(m.table.rows))); m.table.peer(ref) && !c.has(ref) {
-			m.startCall(ref, true)
+			m.startCall(call{ref: ref, sampled: true})
 		}
 	}
 }
@@ -42,21 +42,19 @@ func (m *Machine) callPrivate() {
 	if !c.more || len(c.calls) > maxCalls/2 {
 		return
 	}
-	if m.savesCalls() {
-		c.next = min(c.next, m.now+m.ProbeInterval)
-		m.pingPrivate()
-		return
-	}
 	c.more = false
-	sampled := c.sample.size == 0 && m.isLarge() && m.table.inMinority()
+	sampled := c.sample.size == 0 && m.isLarge() && m.table.inMinority() && m.maySample()
 	rows := len(m.table.rows)
 	for i, first := 0, m.rng.IntN(rows); i < rows && !c.more; i++ {
 		ref := wire.Ref((first + i) % rows)
 		if r := m.table.row(ref); r.private != 0 && r.private != r.state && !c.has(ref) {
-			if c.more = len(c.calls) == maxCalls; !c.more {
-				m.startCall(ref, sampled)
+			if c.more = !m.mayCall(); !c.more {
+				m.startCall(call{ref: ref, sampled: sampled})
 			}
 		}
+	}
+	if c.more {
+		c.next = min(c.next, m.now+m.ProbeInterval)
 	}
 }
 
@@ -74,7 +72,7 @@ func (m *Machine) weighSample() {
 		}
 	case s.answered+s.missed < s.size || s.size == 0:
 		return
-	case s.random && 4*s.answered < s.size && !m.table.inMinority() && !m.savesCalls():
+	case s.random && 4*s.answered < s.size && !m.table.inMinority() && !m.isOverloaded():
 		m.passRollCall()
 		m.doubtAll()
 		c.more, c.next = true, min(c.next, m.now+calmPeriods*m.ProbeInterval)
@@ -99,25 +97,22 @@ func (m *Machine) passRollCall() {
 // isLarge reports whether a roll call asks only a sample.
 func (m *Machine) isLarge() bool { return m.table.peers() > maxCalls }
 
-// savesCalls reports whether calls are left out, because they would add to the
-// overload of a large cluster.
-func (m *Machine) savesCalls() bool { return m.isLarge() && m.health.Overloaded() }
-
-// overloadPings is the number of pings of pingPrivate in a period.
-const overloadPings = 8
-
-// pingPrivate stands in for calls in an overload, which may never end. Any
-// answer ends a private state.
-func (m *Machine) pingPrivate() {
-	c, rows := &m.rollCall, len(m.table.rows)
-	if m.now < c.pingAt {
-		return
-	}
-	c.pingAt = m.now + m.ProbeInterval
-	for i, first, sent := 0, m.rng.IntN(rows), 0; i < rows && sent < overloadPings; i++ {
-		if ref := wire.Ref((first + i) % rows); m.table.row(ref).private != 0 {
-			sent++
-			m.newPing(ref, m.nextSeq(), m.blocksPackets(ref))
-		}
-	}
+// skipsCall reports whether a call counts as missed without being sent. In a
+// large cluster, each node would otherwise ask dozens of suspects that their
+// accusers and relays ask anyway. A missed call would confirm a private verdict.
+func (m *Machine) skipsCall(k *call) bool {
+	return m.isLarge() && !k.scout && m.table.row(k.ref).state == wire.Suspect && !m.table.unsettled(k.ref)
 }
+
+// mayCall reports whether there is room for another call. The guarantees of a
+// small cluster need all of its calls, and those overload no host.
+func (m *Machine) mayCall() bool {
+	return len(m.rollCall.calls) < maxCalls && (!m.isLarge() || m.health.Questions() > 0)
+}
+
+// isOverloaded reports whether the silence of a called member says nothing, since
+// answers come late. A call is then a single ping, and no member is doubted.
+func (m *Machine) isOverloaded() bool { return m.isLarge() && m.health.Overloaded() }
+
+// maySample reports whether the budget has enough calls to stand for all members.
+func (m *Machine) maySample() bool { return m.health.Questions() >= maxCalls/2 }

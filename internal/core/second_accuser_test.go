@@ -14,6 +14,7 @@ func TestTwoConfirmASuspicionOutOfATable(t *testing.T) {
 	b := newBench(t, noProbes)
 	b.meet("b", "c", "d", "e")
 	b.receive("c", wire.Message{Kind: protocol.SyncReply, Seq: 1, Updates: []wire.Update{claim("b", 0, wire.Failed, "")}})
+	b.until(time.Second)
 	b.want("b", wire.Suspect, 0)
 	b.gossip("d", claim("b", 0, wire.Suspect, "d"))
 	b.gossip("e", claim("b", 0, wire.Suspect, "e"))

@@ -1,7 +1,6 @@
 package core
 
 import (
-	"slices"
 	"time"
 
 	"github.com/swim-go/swim/wire"
@@ -53,18 +52,6 @@ const sparedPeriods = 8
 func (m *Machine) sparesProbe() bool {
 	return m.FewPackets && m.health.Isolated() && (m.solitude.alone || m.table.peers() > fewPeers) &&
 		m.now < m.probes.periodic.began+sparedPeriods*m.ProbeInterval
-}
-
-// spareSample is the number of members that replace silent ones in a pick.
-const spareSample = 32
-
-// pickHeard is pick without silent members.
-func (m *Machine) pickHeard(n int, purpose wire.Purpose, except wire.Ref) []wire.Ref {
-	picked := m.pick(n, purpose, except)
-	if m.FewPackets && slices.ContainsFunc(picked, m.spares) {
-		picked = slices.DeleteFunc(m.pick(n+spareSample, purpose, except), m.spares)
-	}
-	return picked[:min(max(n, 0), len(picked))]
 }
 
 // sparingGrace returns the time by which a node that is no accuser puts off its

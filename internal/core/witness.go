@@ -1,10 +1,6 @@
 package core
 
-import (
-	"slices"
-
-	"github.com/swim-go/swim/wire"
-)
+import "github.com/swim-go/swim/wire"
 
 // witnesses are the relays that are more likely than random ones to reach a
 // member. Some members may reach an address that others do not, for example
@@ -38,22 +34,8 @@ func (m *Machine) noteRelay(to wire.Ref) {
 func (m *Machine) pickRelays(n int, to wire.Ref) []wire.Ref {
 	relays := m.pickHeard(n, wire.ForRelay, to)
 	if bridge := m.witnesses.bridge; m.table.row(bridge).present() == 1 {
-		m.preferRelay(relays, bridge, to)
+		m.prefer(relays, bridge, to)
 	}
-	m.preferRelay(relays, m.witnesses.of[to], to)
+	m.prefer(relays, m.witnesses.of[to], to)
 	return relays
-}
-
-// preferRelay puts a member before the other relays. If it was none of them, the
-// last one is dropped.
-func (m *Machine) preferRelay(relays []wire.Ref, relay, to wire.Ref) {
-	if len(relays) == 0 || relay == to || !m.table.peer(relay) || m.spares(relay) {
-		return
-	}
-	i := slices.Index(relays, relay)
-	if i < 0 {
-		i = len(relays) - 1
-	}
-	copy(relays[1:], relays[:i])
-	relays[0] = relay
 }

@@ -16,7 +16,7 @@ import (
 // But failed members do not respond late, and do not keep this process from
 // running. After either sign, the node saves all that can wait:
 //
-//   - It probes few members in each period, and waits longer for responses.
+//   - It asks fewer questions (see budget), and waits longer for responses.
 //   - It gossips once in each interval, even if packets are full.
 //   - If it has many suspects, they wait for their last calls.
 type congestion struct {
@@ -74,6 +74,7 @@ func (h *Local) NoteLate(seq uint32) {
 func (h *Local) noteCongestion(delay time.Duration) {
 	c := &h.congestion
 	delay = min(delay, maxDelayPeriods*h.cfg.Period)
+	h.shrinkBudget(delay)
 	if until := h.now + congestionPeriods*h.cfg.Period + congestionDelays*delay; until >= c.until {
 		c.until, c.delay = until, delay
 	}
@@ -81,15 +82,6 @@ func (h *Local) noteCongestion(delay time.Duration) {
 
 // Congested reports whether responses may be late because of an overload.
 func (h *Local) Congested() bool { return h.now < h.congestion.until }
-
-// overloadPeriods is the time for which an overload may outlast its signs here.
-const overloadPeriods = 10
-
-// Overloaded reports whether there is a congestion, or was one lately that
-// delayed responses. Other nodes may still have theirs.
-func (h *Local) Overloaded() bool {
-	return h.Congested() || h.congestion.delay > 0 && h.now < h.congestion.until+overloadPeriods*h.cfg.Period
-}
 
 // Congestion returns the end of the last congestion, and the time by which
 // responses may be late until then.

@@ -128,3 +128,37 @@ func TestOnlyRepeatedPausesDelayResponses(t *testing.T) {
 		t.Error("it does not end")
 	}
 }
+
+func TestBudgetFollowsCongestion(t *testing.T) {
+	h, now := start(), 10*s
+	pass := func(periods int) {
+		for range periods {
+			now += s
+			h.Advance(now, now)
+		}
+	}
+	want := func(when string, questions int, overloaded bool) {
+		t.Helper()
+		if h.Questions() != questions || h.Overloaded() != overloaded {
+			t.Errorf("%s: %d questions, overloaded %v; want %d, %v", when, h.Questions(), h.Overloaded(), questions, overloaded)
+		}
+	}
+	h.NoteQuestion()
+	h.NoteQuestion()
+	h.NoteAnswered()
+	want("with one question open", 127, false)
+	pass(1)
+	h.NotePause(time.Minute)
+	want("after one pause", 128, false)
+	h.NotePause(s)
+	h.NoteQuestion()
+	h.NoteAnswered()
+	want("after a second one, when answers cost too", 13, true)
+	h.NotePause(s)
+	pass(11)
+	want("at the end of the congestion", 3, true)
+	pass(10)
+	want("ten periods later, without any answer", 33, false)
+	pass(60)
+	want("in the end", 128, false)
+}

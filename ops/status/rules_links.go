@@ -66,8 +66,8 @@ func findBadHosts(e *examination) {
 		if e.guest() && !mute[name] { // it has pinged the mute members too
 			others += len(e.Mute)
 		}
-		if e.pinged { // only a sample has pinged it
-			others = min(others, sampleSize(e.guest()))
+		if e.pinged { // it has pinged one sample, and another has pinged it
+			others = min(others, 2*sampleSize(e.guest()))
 		}
 		unexplained := slices.ContainsFunc(bad[name], func(other string) bool { return !hosts[other] })
 		if !unexplained || count < minBadLinks || 2*count < others {

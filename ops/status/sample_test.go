@@ -82,6 +82,40 @@ func TestBadHostIsJudgedByItsSample(t *testing.T) {
 	}
 }
 
+// Each member of the two groups has a third of its tested links cut.
+func TestCutBetweenGroupsIsNoBadHost(t *testing.T) {
+	const group = 70
+	r, number := crowd(200), make(map[string]int)
+	for i, m := range r.Members {
+		number[m.Name] = i
+	}
+	r.pinged = true
+	for i, v := range r.Views {
+		var peers []Peer
+		for _, m := range r.Members {
+			if m.Name != v.Name {
+				peers = append(peers, Peer{Name: m.Name, State: swim.Alive})
+			}
+		}
+		pinged, _ := toPing(peers, v.Name, shortSample)
+		for _, p := range pinged {
+			if i/group+number[p.Name]/group == 1 {
+				p.Degraded, p.Probed = true, 3
+			}
+		}
+		v.addPeers(peers)
+	}
+	found := diagnose(r)
+	for _, f := range found {
+		if f.Kind != "LINK" {
+			t.Fatalf("%s: %s", f.Kind, f.Text)
+		}
+	}
+	if len(found) == 0 {
+		t.Error("no finding")
+	}
+}
+
 func TestLargeSite(t *testing.T) {
 	testenv.Slow(t)
 	const n = maxPeers + 6

@@ -12,6 +12,7 @@ import (
 
 	"github.com/swim-go/swim"
 	"github.com/swim-go/swim/codec"
+	"github.com/swim-go/swim/disseminator"
 	"github.com/swim-go/swim/internal/envelope"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/transport"
@@ -52,6 +53,8 @@ func HeapOfMembers(n, metaBytes int) (bytes float64, err error) {
 	node, err := swim.Start(swim.Config{
 		Name: "a", Transport: own, Logger: slog.New(slog.DiscardHandler),
 		Timing: swim.Timing{ProbeInterval: time.Minute, SyncInterval: -1},
+		// The gossip about the members would count too, since no time passes.
+		Disseminator: &disseminator.Piggyback{Max: 1},
 	})
 	if err != nil {
 		return 0, err

@@ -18,6 +18,17 @@ import (
 // the message.
 var errMarked = errors.New("swim: the Codec begins a message with 0xc1, which marks compressed messages; use another first byte")
 
+// compressesPacket reports whether m is compressed in a packet. Several updates
+// are part of a member list, and resemble each other as much. Payloads stay
+// out, since the length of the packet would say something about them. So does a
+// Sync: its length limits that of the page in its response.
+func (p *Port) compressesPacket(m *wire.Message) bool {
+	if m.Kind == protocol.Sync {
+		return false
+	}
+	return p.cfg.CompressPackets || p.cfg.CompressStreams && len(m.Updates) > 1 && len(m.Payload) == 0 && len(m.Broadcasts) == 0
+}
+
 // encode encodes m in buf. It compresses the message if asked to, unless that
 // is longer than limit, the maximum that receivers accept.
 func (p *Port) encode(buf []byte, m *wire.Message, compressed bool, limit int) ([]byte, error) {

@@ -63,7 +63,7 @@ func (p *Port) Send(packet *core.Packet, direct, unknown bool) error {
 		out = &outbound{data: make([]byte, 0, most)}
 	}
 	out.to, out.seq, out.kind = packet.To, packet.Msg.Seq, packet.Msg.Kind
-	data, err := p.encode(out.data, packet.Msg, p.cfg.CompressPackets, most)
+	data, err := p.encode(out.data, packet.Msg, p.compressesPacket(packet.Msg), most)
 	if err != nil || len(data) > most {
 		return p.drop(out, &p.Counters.EncodeErrors)
 	}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/swim-go/swim"
 	"github.com/swim-go/swim/codec"
@@ -68,6 +69,57 @@ func TestCodecMustNotMarkMessages(t *testing.T) {
 			b := n.start("b", func(cfg *swim.Config) { cfg.Codec, cfg.Compression = markedCodec{}, c })
 			if err := b.Join(t.Context(), "a"); err == nil || b.Stats().Drops.EncodeErrors == 0 {
 				t.Errorf("%v: joined with %v, %+v", c, err, b.Stats().Drops)
+			}
+		})
+	}
+}
+
+// By default a packet is compressed if it has several updates, and never if it has
+// data of the user.
+func TestPacketsOfUpdatesAreCompressed(t *testing.T) {
+	for c, compressed := range map[swim.Compression]bool{0: true, swim.CompressNone: false} {
+		bubble(t, func(t *testing.T, n network) {
+			a, b := n.start("a", compressing(c)), n.start("b", compressing(c))
+			n.join(b, "a")
+			n.pass(10 * time.Second)
+			sent := func(f func()) uint64 {
+				before := a.Stats().PacketBytesOut
+				f()
+				n.pass(100 * time.Millisecond)
+				return a.Stats().PacketBytesOut - before
+			}
+			if bytes := sent(func() { _ = a.SendPacket(t.Context(), "b", make([]byte, 1000)) }); bytes < 1000 {
+				t.Errorf("%v: a message of 1,000 bytes takes %d", c, bytes)
+			}
+			const metaBytes = 500
+			bytes := sent(func() {
+				_ = a.SetMeta(strings.Repeat("a", metaBytes))
+				_ = b.SetMeta(strings.Repeat("b", metaBytes))
+			})
+			if t.Log(c, bytes); bytes < 6*metaBytes != compressed {
+				t.Errorf("%v: two changes take %d bytes", c, bytes)
+			}
+		})
+	}
+}
+
+// The size of a request in a packet limits that of its response, which has to
+// hold at least the row of the seed.
+func TestJoinInPacketsIsNotCompressed(t *testing.T) {
+	for _, c := range []swim.Compression{0, swim.CompressAll} {
+		bubble(t, func(t *testing.T, n network) {
+			with := func(metaBytes int) func(*swim.Config) {
+				return func(cfg *swim.Config) {
+					cfg.Transport, cfg.Compression, cfg.Meta = packetsOnly{cfg.Transport}, c, strings.Repeat("x", metaBytes)
+				}
+			}
+			n.start("seed", with(500))
+			n.join(n.start("far", with(500)), "seed")
+			a := n.start("a", with(400))
+			n.join(n.start("b", with(400)), "a")
+			n.pass(5 * time.Second)
+			if n.join(a, "seed"); len(a.Members()) != 4 {
+				t.Errorf("%v: %d members after the join, want 4", c, len(a.Members()))
 			}
 		})
 	}

@@ -37,6 +37,9 @@ func TestListFromAcrossACutSuspectsNoMember(t *testing.T) {
 		if n := b.suspects(names); n > 0 || len(pings) > 2*64 {
 			t.Fatalf("%d suspects and %d pings at once", n, len(pings))
 		}
+		if len(asked) == 0 && !slices.ContainsFunc(pings, func(p core.Packet) bool { return slices.Contains(names[66:], p.Msg.Target) }) {
+			t.Error("it asks the first members of the list, as all other nodes would")
+		}
 		for _, p := range pings {
 			name := p.Msg.Target
 			if len(about(name, []core.Packet{p})) == 0 {

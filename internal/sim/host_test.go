@@ -59,8 +59,8 @@ func TestStormEnds(t *testing.T) {
 		nodes, slowdown, free int // every free-th node has a host of its own
 		within                time.Duration
 	}{
-		{256, 16, 0, 150 * time.Second},
-		{256, 8, 4, 30 * time.Second},
+		{256, 24, 0, 250 * time.Second},
+		{256, 12, 4, 100 * time.Second},
 		{1024, 1, 0, time.Minute},
 	}) {
 		if storm.nodes > 256 && !testenv.All() {

@@ -85,3 +85,16 @@ func TestNewsOfAllAtOnce(t *testing.T) {
 		t.Errorf("known to all after %v, with %d bytes a second", s.now-began, 2*most)
 	}
 }
+
+// Each hop of an update in a storm waits for a round. With whole intervals, some
+// would take over a second among 300 members.
+func TestStormWaitsHalfAnInterval(t *testing.T) {
+	testenv.Slow(t)
+	testenv.Sequential(t)
+	s := New(1)
+	cluster(s, 100)
+	s.Run(15 * time.Second)
+	if worst, _ := newsReaches(t, s, 100, 100*time.Millisecond); worst > 500*time.Millisecond {
+		t.Errorf("the slowest of ten changes a second takes %v", worst)
+	}
+}

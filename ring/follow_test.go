@@ -213,7 +213,7 @@ func TestFollowRemovesMembersThatLeaveAtOnce(t *testing.T) {
 func TestFollowDropsAMemberThatLeavesAtOnce(t *testing.T) {
 	testenv.Sequential(t)
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
-	synctest.Test(t, func(t *testing.T) {
+	testenv.Virtual(t, func(t *testing.T) {
 		c := swimtest.NewCluster(t, 2, nil)
 		rings := make([]*Ring, 1000)
 		for i := range rings {

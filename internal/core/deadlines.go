@@ -22,6 +22,18 @@ type suspicions struct {
 
 func (q *suspicions) of(ref wire.Ref) *suspicion { return q.byRef[ref] }
 
+// manySilent reports whether there are manySuspects that are not just paused.
+// Paused ones will read their gossip, and must not miss it.
+func (q *suspicions) manySilent() bool {
+	count := 0
+	for i := 0; i < len(q.heap) && count < manySuspects; i++ {
+		if q.heap[i].cause != wire.Paused {
+			count++
+		}
+	}
+	return count == manySuspects
+}
+
 // due returns the first suspicion whose next step is due, or nil.
 func (q *suspicions) due(now time.Duration) *suspicion {
 	if len(q.heap) == 0 || q.heap[0].due > now {

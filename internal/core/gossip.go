@@ -42,6 +42,7 @@ type gossipDetector interface {
 	blocksPackets(ref wire.Ref) bool
 	gossipsInPings() bool
 	manyAccused() bool
+	isLarge() bool
 	ping(ref wire.Ref, seq uint32)
 	pingStream(ref wire.Ref, seq uint32) *wire.Message
 }
@@ -71,17 +72,20 @@ func (g *gossip) piggyback(msg *wire.Message) {
 // members, one update in seven misses a member, and with 9, one in a hundred.
 // Each miss costs seconds and a comparison of member lists.
 //
-// News without the ring gets one more again: with 9 transmissions, one update in
-// forty among 128 members would be known to all but one within 0.1 s, and to
-// that one after ten. With the ring, many accusations get one less. A node that
-// misses a suspicion still hears the verdict, and the reverse.
+// News gets one more again: with 9 transmissions, one update in forty among 128
+// members would be known to all but one within 0.1 s, and to that one after ten.
+// A large cluster leaves that to the ring. A small one can afford both, and needs
+// both while members join together and have different rings.
+//
+// With the ring, many accusations get one less. A node that misses a suspicion
+// still hears the verdict, and the reverse.
 func (g *gossip) transmitLimit() int {
 	rounds := ceilLog10(uint64(g.table.live) + 1)
 	if rounds <= 2 {
 		rounds++
 	}
 	switch {
-	case !g.hasRing() && g.quick > 0:
+	case g.quick > 0 && (!g.hasRing() || !g.detector.isLarge()):
 		rounds++
 	case g.hasRing() && g.detector.manyAccused():
 		rounds = max(rounds-1, 2)

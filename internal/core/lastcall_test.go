@@ -172,8 +172,8 @@ func TestHearsayWaitsLonger(t *testing.T) {
 	}
 }
 
-// One more independent accuser is enough (K = 1). A sync contains none, and no
-// confirmation is gossiped. A single accuser waits for two more controls.
+// One more independent accuser is enough (K = 1). A sync contains none, and the
+// second one is not gossiped. A single accuser waits for two more controls.
 func TestOneConfirmationIsEnough(t *testing.T) {
 	const least = 4 * 1634 * time.Millisecond // 4·200 ms·(log2 9 + 5)
 	const patience = 700*time.Millisecond + 1634*time.Millisecond/4
@@ -190,7 +190,7 @@ func TestOneConfirmationIsEnough(t *testing.T) {
 		for _, u := range about("b", plain(b.until(time.Second))) {
 			told[u.From] = true
 		}
-		if told["d"] || told["e"] {
+		if told["d"] != (want == least) || told["e"] {
 			t.Errorf("accused by %q, told of %v", accusers, told)
 		}
 		if at, _ := b.fails("b", "g"); at < want+700*time.Millisecond || at > want+patience+20*time.Millisecond {

@@ -79,10 +79,11 @@ func TestManySuspicionsAreChecked(t *testing.T) {
 	}
 }
 
-// The timer of the first accuser began first, so it gives the verdict soonest.
+// A large cluster gossips no confirmation. The first accuser needs it, since its
+// timer began first.
 func TestRelayConfirmsToTheFirstAccuser(t *testing.T) {
 	b := newBench(t, noProbes)
-	b.meet(append(numbered(8), "a", "x")...)
+	b.meet(append(numbered(70), "a", "x")...)
 	b.receive("a", wire.Message{Kind: protocol.PingReq, Seq: 7, Target: "x"})
 	b.until(500 * time.Millisecond)
 	b.gossip("a", claim("x", 0, wire.Suspect, "a"))
@@ -97,6 +98,23 @@ func TestRelayConfirmsToTheFirstAccuser(t *testing.T) {
 	}
 	if len(told) != 1 || told[0] != addr("a") {
 		t.Errorf("the confirmation goes to %q, want the first accuser alone", told)
+	}
+}
+
+// Silent suspects get no gossip if they are many. Paused ones will read it.
+func TestGossipLeavesOutManySuspects(t *testing.T) {
+	for cause, want := range map[wire.Cause]bool{wire.Silent: false, wire.Paused: true} {
+		b := newBench(t, noProbes)
+		b.meet(numbered(12)...)
+		for _, name := range numbered(4) {
+			u := claim(name, 0, wire.Suspect, "m11")
+			u.Cause = cause
+			b.gossip("m11", u)
+		}
+		sent := of(protocol.Gossip, plain(b.until(time.Second)))
+		if got := slices.ContainsFunc(sent, func(p core.Packet) bool { return p.To == addr("m0") }); got != want {
+			t.Errorf("cause %v: a suspect gets gossip: %v", cause, got)
+		}
 	}
 }
 

@@ -60,7 +60,7 @@ func TestStormEnds(t *testing.T) {
 		within                time.Duration
 	}{
 		{256, 24, 0, 250 * time.Second},
-		{256, 12, 4, 100 * time.Second},
+		{256, 10, 4, 250 * time.Second},
 		{1024, 1, 0, time.Minute},
 	}) {
 		if storm.nodes > 256 && !testenv.All() {

@@ -4,7 +4,7 @@ go 1.26.0
 
 require (
 	github.com/prometheus/client_golang v1.25.0
-	github.com/swim-go/swim v0.0.0-20261229064744-b18daa2566d0
+	github.com/swim-go/swim v0.0.0-20261229091620-0085c2e99019
 )
 
 require (

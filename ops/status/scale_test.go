@@ -114,7 +114,7 @@ func TestPageIsLinear(t *testing.T) {
 	showing(t, crowd(1).complete())() // parses the template
 	for name, change := range testenv.SampleByName("healthy", crowds) {
 		var each []uint64
-		for _, n := range []int{150, 450} {
+		for _, n := range []int{260, 780} { // both beyond the samples
 			r := crowd(n)
 			change(r)
 			var before, after runtime.MemStats
@@ -124,7 +124,7 @@ func TestPageIsLinear(t *testing.T) {
 			each = append(each, (after.TotalAlloc-before.TotalAlloc)/uint64(n))
 		}
 		if 2*each[1] > 3*each[0] {
-			t.Errorf("%s: %d bytes are allocated for each of 150 members, and %d for each of 450", name, each[0], each[1])
+			t.Errorf("%s: %d bytes are allocated for each of 260 members, and %d for each of 780", name, each[0], each[1])
 		}
 	}
 }

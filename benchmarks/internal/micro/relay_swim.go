@@ -5,6 +5,7 @@ import (
 
 	"github.com/swim-go/swim"
 	"github.com/swim-go/swim/codec"
+	"github.com/swim-go/swim/internal/compress"
 	"github.com/swim-go/swim/internal/envelope"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/wire"
@@ -21,12 +22,15 @@ type swimRelay struct {
 	left     wire.Message // the last packet, for the writer
 	plain    *envelope.Envelope
 	over     <-chan time.Time
+
+	compressor *compress.Compressor
+	room       []byte // for a packet that leaves compressed
 }
 
 func newSwimRelay(kind news, members int) (relay, error) {
 	r := &swimRelay{
 		port: newSwimPort("10.0.0.1:7946"), kind: kind, members: members,
-		plain: envelope.New("", nil), over: time.After(2 * patience),
+		plain: envelope.New("", nil), compressor: compress.New(), over: time.After(2 * patience),
 	}
 	r.port.out, r.port.prompt = r.count, true
 	config := quietSwim(r.port)
@@ -48,6 +52,9 @@ func newSwimRelay(kind news, members int) (relay, error) {
 // count counts the news in a packet that leaves. The node's writer calls it.
 func (r *swimRelay) count(packet []byte) {
 	plain, err := r.plain.Open(nil, packet)
+	if err == nil {
+		plain, err = r.compressor.Decompress(&r.room, plain, 1<<16)
+	}
 	if err == nil {
 		err = codec.Msgpack{}.Decode(&r.left, plain)
 	}

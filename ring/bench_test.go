@@ -105,7 +105,7 @@ func BenchmarkHash(b *testing.B) {
 			key := string(make([]byte, bytes))
 			b.SetBytes(int64(bytes))
 			for b.Loop() {
-				hash(key)
+				Hash(key)
 			}
 		})
 	}

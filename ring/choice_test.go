@@ -76,7 +76,7 @@ func pointsPlaced(points int) placed {
 		var marks []mark
 		for i, m := range named(seed, n) {
 			for p := range points {
-				marks = append(marks, mark{point(hash(m.Name), p), uint32(i)})
+				marks = append(marks, mark{point(Hash(m.Name), p), uint32(i)})
 			}
 		}
 		c := circleOf(marks)
@@ -88,7 +88,7 @@ func pointsPlaced(points int) placed {
 func rendezvous(seed, n int) placement {
 	seeds := make([]uint64, n)
 	for i, m := range named(seed, n) {
-		seeds[i] = hash(m.Name)
+		seeds[i] = Hash(m.Name)
 	}
 	return func(h uint64) (owner int) {
 		best := uint64(0)
@@ -112,7 +112,7 @@ func maglev(seed, n int) placement {
 	type taker struct{ next, skip uint64 }
 	takers := make([]taker, n)
 	for i, m := range named(seed, n) {
-		h := hash(m.Name)
+		h := Hash(m.Name)
 		takers[i] = taker{h % places, mix(h)%(places-1) + 1}
 	}
 	for left := places; left > 0; {

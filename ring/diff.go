@@ -1,6 +1,7 @@
 package ring
 
 import (
+	"cmp"
 	"iter"
 	"math"
 	"slices"
@@ -12,7 +13,7 @@ import (
 type Range struct{ First, Last uint64 }
 
 // Contains reports whether key is in r.
-func (r Range) Contains(key string) bool { return r.contains(hash(key)) }
+func (r Range) Contains(key string) bool { return r.contains(Hash(key)) }
 
 func (r Range) contains(h uint64) bool { return r.First <= h && h <= r.Last }
 
@@ -26,13 +27,58 @@ type Move struct {
 
 // Diff iterates over the ranges that members lack after a change, if each key
 // has the given number of copies. A member that was restarted lacks all its
-// keys.
+// keys, and so does one that returns from its grace. No key moves to a member
+// in its grace. On the ring of a node that has left, that node is the From of
+// all keys that it had.
+//
+// If after comes from [Ring.Changes], Diff also covers the snapshots that the
+// reader has skipped. A key can then move to one member from several others.
+//
+// Diff knows the rings of one node, and other nodes may have seen other ones.
+// So keep each key until its new owners confirm it; see docs/sharding.md.
 func Diff(before, after *Snapshot, copies int) iter.Seq[Move] {
+	direct := diff(before, after, copies)
+	if len(after.skipped) == 0 {
+		return direct
+	}
+	return func(yield func(Move) bool) {
+		moves := slices.Collect(direct)
+		for _, between := range after.skipped {
+			if between.version > before.version {
+				moves = unite(slices.AppendSeq(moves, diff(between, after, copies)))
+			}
+		}
+		slices.SortStableFunc(moves, func(a, b Move) int { return cmp.Compare(a.Last, b.Last) })
+		slices.Values(moves)(yield)
+	}
+}
+
+// unite merges the moves between two members that overlap or touch.
+func unite(moves []Move) []Move {
+	slices.SortFunc(moves, func(a, b Move) int {
+		return cmp.Or(cmp.Compare(a.From.Name, b.From.Name), cmp.Compare(a.To.Name, b.To.Name), cmp.Compare(a.First, b.First))
+	})
+	united := moves[:0]
+	for _, m := range moves {
+		if n := len(united); n > 0 {
+			last := &united[n-1]
+			if last.From.Name == m.From.Name && last.To.Name == m.To.Name && (m.First <= last.Last || m.First-1 == last.Last) {
+				last.Last = max(last.Last, m.Last)
+				continue
+			}
+		}
+		united = append(united, m)
+	}
+	return united
+}
+
+// diff is Diff without the skipped snapshots.
+func diff(before, after *Snapshot, copies int) iter.Seq[Move] {
 	return func(yield func(Move) bool) {
 		if copies <= 0 || before.sameKeys(after) {
 			return
 		}
-		d := difference{before: before, after: after, copies: copies, now: before.survivors(after)}
+		d := difference{before: before, after: after, copies: copies, now: before.survivors(after), leaver: before.leaver(after)}
 		for part := range d.changed() {
 			for r, at := range ranges(&before.circle, &after.circle, part) {
 				if !d.extend(r, at, yield) {
@@ -46,38 +92,50 @@ func Diff(before, after *Snapshot, copies int) iter.Seq[Move] {
 	}
 }
 
-// difference is the state of one Diff.
+// difference is the state of one diff.
 type difference struct {
 	before, after *Snapshot
 	copies        int
 	now           []int // the position in after of each owner in before, or -1
+	leaver        int   // the position in before of a local node that has left, or -1
 	had, has      []uint32
 	// open are the moves of the last range, which the next one may
 	// continue, and moves those of the present range.
 	open, moves []move
 }
 
-// move is a Move with positions in after. from is -1 if no copy is left.
+// move is a Move from a position in before to one in after. from is -1 if no
+// copy is left.
 type move struct {
 	Range
 	from, to int
 }
 
-// survivors returns the position in after of each member of s, or -1 if its
-// process has ended.
+// survivors returns the position in after of each member of s, or -1 unless the
+// same process is live in both.
 func (s *Snapshot) survivors(after *Snapshot) []int {
 	now := make([]int, len(s.members))
 	for i, j := range pairs(s.members, after.members) {
-		if now[i] = j; j >= 0 && after.members[j].Epoch != s.members[i].Epoch {
+		if now[i] = j; j >= 0 && (after.members[j].Epoch != s.members[i].Epoch || isGone(after.members[j]) || isGone(s.members[i])) {
 			now[i] = -1
 		}
 	}
 	return now
 }
 
+// leaver returns the position in s of the node that after follows, if that node
+// has left, and otherwise -1. It still has its keys: it is calling Diff.
+func (s *Snapshot) leaver(after *Snapshot) int {
+	i, was := s.index(after.local)
+	if j, is := after.index(after.local); !was || is && !isGone(after.members[j]) {
+		return -1
+	}
+	return i
+}
+
 // changed iterates over ranges outside of which no key moves, in order and with
 // gaps between them. A key stays if the points of all its copies are in arcs
-// that both snapshots share, and no owner in these arcs was restarted.
+// that both snapshots share, and no owner in these arcs was restarted or gone.
 func (d *difference) changed() iter.Seq[Range] {
 	return func(yield func(Range) bool) {
 		before, after := d.before, d.after
@@ -133,15 +191,9 @@ func (d *difference) extend(r Range, at *[2]walk, yield func(Move) bool) bool {
 	d.had = d.before.holders(d.had[:0], at[0].at, min(d.copies, d.before.owning))
 	d.has = d.after.holders(d.has[:0], at[1].at, min(d.copies, d.after.owning))
 	d.moves = d.moves[:0]
-	from := -1
-	for _, owner := range slices.Backward(d.had) {
-		if now := d.now[owner]; now >= 0 {
-			from = now // in the end, the first that still has the keys
-		}
-	}
 	for _, to := range d.has {
-		if !slices.ContainsFunc(d.had, func(owner uint32) bool { return d.now[owner] == int(to) }) {
-			d.moves = append(d.moves, move{r, from, int(to)})
+		if !isGone(d.after.members[to]) && !slices.ContainsFunc(d.had, func(owner uint32) bool { return d.now[owner] == int(to) }) {
+			d.moves = append(d.moves, move{r, d.source(at[0].at, int(to)), int(to)})
 		}
 	}
 	for _, o := range d.open {
@@ -154,6 +206,25 @@ func (d *difference) extend(r Range, at *[2]walk, yield func(Move) bool) bool {
 	}
 	d.open, d.moves = d.moves, d.open
 	return true
+}
+
+// source returns the position in before of a member that has the keys of the
+// present range, or -1. at is the point of the range in before.
+func (d *difference) source(at cursor, to int) int {
+	// The leaver does not rely on another copy: that member may be leaving too.
+	if d.leaver >= 0 && slices.Contains(d.had, uint32(d.leaver)) {
+		return d.leaver
+	}
+	for _, owner := range d.had {
+		if d.now[owner] >= 0 {
+			return int(owner)
+		}
+	}
+	// If all owners were in their grace, Owner has sent writes to the next member.
+	if next := d.before.firstLive(at); next >= 0 && (next == d.leaver || d.now[next] >= 0 && d.now[next] != to) {
+		return next
+	}
+	return -1
 }
 
 // flush yields the moves that reach the end of the last range.
@@ -169,8 +240,12 @@ func (d *difference) flush(yield func(Move) bool) bool {
 
 func (d *difference) move(m move) Move {
 	move := Move{Range: m.Range, To: d.after.members[m.to]}
-	if m.from >= 0 {
-		move.From = d.after.members[m.from]
+	switch {
+	case m.from < 0:
+	case m.from == d.leaver:
+		move.From = d.before.members[m.from]
+	default:
+		move.From = d.after.members[d.now[m.from]]
 	}
 	return move
 }

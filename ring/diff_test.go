@@ -182,7 +182,7 @@ func TestDiffIgnoresOtherChanges(t *testing.T) {
 }
 
 func TestRangeContainsKeys(t *testing.T) {
-	h := hash("key")
+	h := Hash("key")
 	for r, want := range map[Range]bool{{h, h}: true, {0, math.MaxUint64}: true, {0, h - 1}: false, {h + 1, math.MaxUint64}: false} {
 		if r.Contains("key") != want {
 			t.Errorf("%v contains the key: %v", r, !want)

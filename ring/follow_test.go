@@ -147,8 +147,8 @@ func TestChangesMoveKeys(t *testing.T) {
 	})
 }
 
-// A reader that is busy skips snapshots, and is not told of changes that were
-// undone.
+// A reader that is busy skips snapshots. It is told of a change that was undone:
+// writes went to other owners meanwhile.
 func TestSlowReaderOfChanges(t *testing.T) {
 	testenv.Virtual(t, func(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
@@ -177,7 +177,7 @@ func TestSlowReaderOfChanges(t *testing.T) {
 		r.remove("x")
 		synctest.Wait()
 		r.add(swim.Member{Name: "x"})
-		want("")
+		want("node-0 x")
 		cancel()
 		if _, ok := <-changes; ok {
 			t.Error("a change after the end of the context")

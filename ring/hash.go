@@ -1,13 +1,14 @@
 package ring
 
-// hash returns the position of a key on the ring. It must never change: a new
-// version of this package has to find the data that an old one has stored.
+// Hash returns the position of a key on the ring. It is the same in all
+// versions of this package, so a store can keep it beside the key, and find the
+// keys of a [Range] without hashing them again.
 //
 // It is the 64-bit FNV-1a of the key, followed by the output function of
 // SplitMix64. FNV-1a alone leaves keys that differ in their last byte next to
 // each other. The hash is not keyed, so it is easy to find many keys that
 // belong to one member.
-func hash(key string) uint64 {
+func Hash(key string) uint64 {
 	h := uint64(0xcbf29ce484222325)
 	for i := range len(key) {
 		h = (h ^ uint64(key[i])) * 0x100000001b3

@@ -17,8 +17,8 @@ func TestGoldenHashes(t *testing.T) {
 		"\x00":                                  0x25fc6dd36ce04b20,
 		"schlüssel mit mehr als sechzehn bytes": 0xeb687095c8befd86,
 	} {
-		if got := hash(key); got != want {
-			t.Errorf("hash(%q) = %#x, want %#x", key, got, want)
+		if got := Hash(key); got != want {
+			t.Errorf("Hash(%q) = %#x, want %#x", key, got, want)
 		}
 	}
 }
@@ -45,8 +45,8 @@ func TestHashIsWhatItSays(t *testing.T) {
 	for _, key := range []string{"", "a", "foobar", "node-17"} {
 		f := fnv.New64a()
 		f.Write([]byte(key))
-		if got, want := hash(key), mix(f.Sum64()); got != want {
-			t.Errorf("hash(%q) = %#x, want %#x", key, got, want)
+		if got, want := Hash(key), mix(f.Sum64()); got != want {
+			t.Errorf("Hash(%q) = %#x, want %#x", key, got, want)
 		}
 	}
 	// The outputs of SplitMix64 with the seed 1234567, as its authors
@@ -64,7 +64,7 @@ func TestHashSpreadsSimilarKeys(t *testing.T) {
 	const keys = 4096
 	var set [64]int
 	for i := range keys {
-		h := hash("user/" + string(rune('a'+i%16)) + string(rune('a'+i/16%16)) + string(rune('a'+i/256)))
+		h := Hash("user/" + string(rune('a'+i%16)) + string(rune('a'+i/16%16)) + string(rune('a'+i/256)))
 		for bit := range set {
 			set[bit] += int(h >> bit & 1)
 		}

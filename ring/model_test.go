@@ -59,7 +59,7 @@ func modelOf(members []swim.Member, o *Options) *model {
 	for i, member := range members {
 		m.owning += min(o.weight(member), 1)
 		for p := range o.weight(member) * pointsPerUnit {
-			m.marks = append(m.marks, mark{point(hash(member.Name), p), uint32(i)})
+			m.marks = append(m.marks, mark{point(Hash(member.Name), p), uint32(i)})
 		}
 	}
 	slices.SortFunc(m.marks, byPoint)
@@ -91,7 +91,7 @@ func (m *model) differs(s *Snapshot, rng *rand.Rand) string {
 	}
 	for range 50 {
 		key := fmt.Sprint(rng.Uint64())
-		if got, want := s.Owners(key, 3), m.keepers(hash(key), 3); !slices.Equal(got, want) {
+		if got, want := s.Owners(key, 3), m.keepers(Hash(key), 3); !slices.Equal(got, want) {
 			return fmt.Sprintf("%s belongs to %s, want %s", key, names(got), names(want))
 		}
 	}
@@ -120,7 +120,7 @@ var twins = []string{"8yn0iYCKYHlIj4-BwPqk", "GReLUrM4wMqfg9yzV3KQ"}
 // ring grows and shrinks, so that it is divided anew.
 func TestHistoriesFollowTheModel(t *testing.T) {
 	testenv.Sequential(t)
-	if hash(twins[0]) != hash(twins[1]) {
+	if Hash(twins[0]) != Hash(twins[1]) {
 		t.Fatal("the twins have different hashes")
 	}
 	options := Options{Weight: func(m swim.Member) int { return len(m.Meta) }}

@@ -25,7 +25,7 @@ func (s *Snapshot) next(members []swim.Member, o *Options) *Snapshot {
 	if slices.Equal(s.members, members) {
 		return s
 	}
-	next := newSnapshot()
+	next := &Snapshot{local: s.local, version: s.version + 1}
 	next.members, next.weights = members, make([]uint8, len(members))
 	was := make([]int32, len(members)) // the position of each member in s, or -1
 	total := 0
@@ -80,7 +80,7 @@ func (s *Snapshot) count(i int) int { return int(s.weights[i]) * s.perUnit }
 // pointsOf iterates over the points of the member at position i.
 func (s *Snapshot) pointsOf(i int) iter.Seq[uint64] {
 	return func(yield func(uint64) bool) {
-		name := hash(s.members[i].Name)
+		name := Hash(s.members[i].Name)
 		for p := range s.count(i) {
 			if !yield(point(name, p)) {
 				return

@@ -8,12 +8,19 @@
 //
 // A member that joins takes keys from all others, and one that fails or leaves
 // gives its keys to all others. No other key moves. Suspect members keep their
-// keys, since most of them are alive.
+// keys, since most of them are alive. With [Options.Grace], a member also keeps
+// them while it is restarted.
+//
+// The ring says where keys belong, and moves no data. docs/sharding.md shows
+// how a store hands its keys over.
 package ring
 
 import (
 	"context"
+	"slices"
+	"strings"
 	"sync/atomic"
+	"time"
 
 	"github.com/swim-go/swim"
 )
@@ -24,6 +31,15 @@ type Options struct {
 	// to 64. It may depend on the name and metadata of the member. Default:
 	// 1 for all.
 	Weight func(swim.Member) int
+	// Grace is the time for which a member that has failed or left keeps its
+	// place on the ring. Lookups skip the member meanwhile, so its keys have
+	// one copy less. If it is back in time, no key changes its owners.
+	//
+	// The time counts from [swim.Peer.Gone], so nodes that start meanwhile
+	// have the same ring. [swim.Node.Dismiss] ends it early. Choose a time
+	// longer than a restart, and below half of [swim.Timing.ForgetAfter].
+	// Default 0: a member that is gone loses its place at once.
+	Grace time.Duration
 }
 
 // maxWeight is the maximum of Options.Weight.
@@ -37,86 +53,77 @@ func (o *Options) weight(m swim.Member) int {
 	return max(0, min(o.Weight(m), maxWeight))
 }
 
+// New returns the ring of the given members, which may be in any order. Of
+// several members with one name, the first counts. Members in the state Failed
+// or Left keep their places and are skipped by lookups, as during a grace;
+// Options.Grace itself is ignored.
+func New(members []swim.Member, options Options) *Snapshot {
+	members = slices.Clone(members)
+	slices.SortStableFunc(members, func(a, b swim.Member) int { return strings.Compare(a.Name, b.Name) })
+	members = slices.CompactFunc(members, func(a, b swim.Member) bool { return a.Name == b.Name })
+	return new(Snapshot).next(members, &options)
+}
+
 // Ring is a ring that follows the members of a node. All methods are safe for
 // concurrent use.
 type Ring struct {
 	options Options
-	current atomic.Pointer[Snapshot]
+	current atomic.Pointer[link]
 	done    chan struct{} // closed when the ring no longer follows the node
+}
+
+// link is a snapshot in the sequence of a Ring. The snapshot itself does not
+// lead to the next one, or a program that keeps it would keep all later ones.
+type link struct {
+	snapshot *Snapshot
+	replaced chan struct{} // closed when next is set
+	next     *link
 }
 
 // Follow returns a ring with the present members of node. The ring follows
 // their changes until ctx ends or the node stops.
 func Follow(ctx context.Context, node *swim.Node, options Options) *Ring {
-	r := newRing(options)
-	events := node.Events(ctx) // before Members, so that no change is missed between the two
-	r.update(node.Members())
+	r := newRing(node.Local().Name, options)
+	events := node.Events(ctx) // before the members are read, so that no change is missed between the two
+	places := places{node: node, grace: options.Grace}
+	r.update(places.read())
 	go func() {
 		defer close(r.done)
-		for e := range events {
-			// One update has all changes until now, so most events
-			// change nothing: a node that joins a thousand others
-			// gets a thousand.
-			if !r.Snapshot().reflects(e.Member) {
-				r.update(node.Members())
+		for open := true; open; {
+			var e swim.Event
+			select {
+			case e, open = <-events:
+				// One update has all changes until now, so most events
+				// change nothing: a node that joins a thousand others
+				// gets a thousand. A node that stops may not report its
+				// last changes.
+				if open && r.Snapshot().reflects(e.Member) {
+					continue
+				}
+			case <-places.due:
 			}
+			r.update(places.read())
 		}
-		r.update(node.Members()) // a node that stops may not report its last changes
 	}()
 	return r
 }
 
-func newRing(options Options) *Ring {
+func newRing(local string, options Options) *Ring {
 	r := &Ring{options: options, done: make(chan struct{})}
-	r.current.Store(newSnapshot())
+	r.current.Store(&link{snapshot: &Snapshot{local: local}, replaced: make(chan struct{})})
 	return r
 }
 
-// update replaces the members of the ring. They are live and sorted by name.
-// Only one goroutine may call it.
+// update replaces the members of the ring. They are sorted by name. Only one
+// goroutine may call it.
 func (r *Ring) update(members []swim.Member) {
-	before := r.Snapshot()
-	if after := before.next(members, &r.options); after != before {
-		r.current.Store(after)
+	before := r.current.Load()
+	if after := before.snapshot.next(members, &r.options); after != before.snapshot {
+		before.next = &link{snapshot: after, replaced: make(chan struct{})}
+		r.current.Store(before.next)
 		close(before.replaced)
 	}
 }
 
 // Snapshot returns the ring as it is now.
-func (r *Ring) Snapshot() *Snapshot { return r.current.Load() }
-
-// Changes returns a channel that receives a snapshot after each change that
-// moves keys. Snapshots that the reader has no time for are skipped. The
-// channel is closed when ctx ends or the ring no longer follows its node.
-//
-// Use [Diff] to find the keys that have moved since an earlier snapshot. Take
-// the first one after the call of Changes, so that no change is missed between
-// the two.
-func (r *Ring) Changes(ctx context.Context) <-chan *Snapshot {
-	changes := make(chan *Snapshot)
-	seen := r.Snapshot()
-	go func() {
-		defer close(changes)
-		for {
-			next := r.Snapshot()
-			out, done := changes, r.done
-			if seen.sameKeys(next) {
-				out = nil // nothing to report
-			} else {
-				done = nil // report the last change before the end
-			}
-			select {
-			case out <- next:
-				seen = next
-			case <-next.replaced:
-			case <-done:
-				if r.Snapshot() == next { // there is no last change
-					return
-				}
-			case <-ctx.Done():
-				return
-			}
-		}
-	}()
-	return changes
-}
+func (r *Ring) Snapshot() *Snapshot { return r.current.Load().snapshot }

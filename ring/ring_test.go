@@ -30,7 +30,7 @@ type fake struct {
 }
 
 func newFake(o Options, members ...swim.Member) *fake {
-	f := &fake{newRing(o), make(map[string]swim.Member)}
+	f := &fake{newRing("", o), make(map[string]swim.Member)}
 	f.add(members...)
 	return f
 }
@@ -208,14 +208,30 @@ func TestMaxPoints(t *testing.T) {
 		}
 	}
 	// With another number of points, all are drawn again.
-	few := newSnapshot()
+	few := new(Snapshot)
 	few.members, few.weights, few.perUnit = cluster(3), []uint8{1, 1, 1}, 128
-	few.draw(newSnapshot(), []int32{-1, -1, -1})
+	few.draw(new(Snapshot), []int32{-1, -1, -1})
 	got, want := few.next(cluster(4), new(Options)), newFake(Options{}, cluster(4)...).Snapshot()
 	if len(few.marks()) != 3*128 || !slices.Equal(got.marks(), want.marks()) {
 		t.Errorf("%d points after %d, want the %d of a new ring", got.points, few.points, want.points)
 	}
 	if few.sameKeys(got) {
 		t.Error("the points have changed, but not the keys")
+	}
+}
+
+func TestNewEqualsFollow(t *testing.T) {
+	members := cluster(12) // node-10 sorts before node-2
+	want := newFake(Options{}, members...).Snapshot()
+	given := append(slices.Clone(members), swim.Member{Name: "node-3", Addr: "a second one"})
+	got := New(given, Options{})
+	if !slices.Equal(got.Members(), want.Members()) || !slices.Equal(got.Owners("key", 12), want.Owners("key", 12)) {
+		t.Errorf("New has %s, and Follow %s", names(got.Members()), names(want.Members()))
+	}
+	if !slices.Equal(given[:12], members) {
+		t.Error("New has changed its argument")
+	}
+	if _, ok := New(nil, Options{}).Owner("key"); ok {
+		t.Error("an empty ring has an owner")
 	}
 }

@@ -15,33 +15,59 @@ type Snapshot struct {
 	numbers []uint32      // of members: the owners of their points
 	perUnit int           // the number of points for each unit of weight
 	circle
-	replaced chan struct{} // closed when the ring has a newer snapshot
+
+	// For a snapshot of a Ring:
+	local   string      // the name of its node
+	version uint64      // grows with each snapshot
+	skipped []*Snapshot // those that the reader of Changes had no time for
 }
 
-func newSnapshot() *Snapshot { return &Snapshot{replaced: make(chan struct{})} }
-
-// Owner returns the member that owns key, or false if the ring is empty.
+// Owner returns the member that owns key, or false if the ring has no live
+// member. During the grace of the owner, it returns the next live member, which
+// keeps the second copy if there is one.
 func (s *Snapshot) Owner(key string) (swim.Member, bool) {
 	if s.points == 0 {
 		return swim.Member{}, false
 	}
-	return s.members[s.owner(s.find(hash(key)))], true
+	at := s.find(Hash(key))
+	if m := &s.members[s.owner(at)]; !isGone(*m) {
+		return *m, true
+	}
+	if owner := s.firstLive(at); owner >= 0 {
+		return s.members[owner], true
+	}
+	return swim.Member{}, false
+}
+
+// firstLive returns the position of the first live member from a point on, or
+// -1 if there is none.
+func (s *Snapshot) firstLive(at cursor) int {
+	for range s.points {
+		if owner := s.owner(at); !isGone(s.members[owner]) {
+			return int(owner)
+		}
+		at = s.following(at)
+	}
+	return -1
 }
 
 // Owners returns the members that keep the copies of key, its owner first: n,
-// or all if there are fewer.
+// or all if there are fewer. Members in their grace are left out and not
+// replaced, so the result is empty if all n are gone.
 func (s *Snapshot) Owners(key string, n int) []swim.Member {
 	if n = min(n, s.owning); n <= 0 {
 		return nil
 	}
-	owners := make([]swim.Member, n)
-	for i, owner := range s.holders(make([]uint32, 0, n), s.find(hash(key)), n) {
-		owners[i] = s.members[owner]
+	owners := make([]swim.Member, 0, n)
+	for _, owner := range s.holders(make([]uint32, 0, n), s.find(Hash(key)), n) {
+		if m := &s.members[owner]; !isGone(*m) {
+			owners = append(owners, *m)
+		}
 	}
 	return owners
 }
 
-// Preference iterates over all members in the order in which they keep the
+// Preference iterates over all live members in the order in which they keep the
 // copies of key. Take the first of each zone to find members that do not fail
 // together. Members of weight 0 keep none.
 func (s *Snapshot) Preference(key string) iter.Seq[swim.Member] {
@@ -50,12 +76,12 @@ func (s *Snapshot) Preference(key string) iter.Seq[swim.Member] {
 			return
 		}
 		seen := make([]bool, len(s.members))
-		for at, left := s.find(hash(key)), s.owning; left > 0; at = s.following(at) {
+		for at, left := s.find(Hash(key)), s.owning; left > 0; at = s.following(at) {
 			owner := s.owner(at)
 			if seen[owner] {
 				continue
 			}
-			if !yield(s.members[owner]) {
+			if m := s.members[owner]; !isGone(m) && !yield(m) {
 				return
 			}
 			seen[owner] = true
@@ -65,6 +91,7 @@ func (s *Snapshot) Preference(key string) iter.Seq[swim.Member] {
 }
 
 // Share returns the part of all keys that the named member owns, from 0 to 1.
+// A member keeps its share during its grace.
 func (s *Snapshot) Share(name string) float64 {
 	owner, ok := s.index(name)
 	if !ok {
@@ -82,7 +109,8 @@ func (s *Snapshot) Share(name string) float64 {
 	return float64(hashes) / (1 << 64)
 }
 
-// Members returns the members on the ring, sorted by name.
+// Members returns the members on the ring, sorted by name. Those in their grace
+// have the state Failed or Left.
 func (s *Snapshot) Members() []swim.Member { return slices.Clone(s.members) }
 
 // index returns the position of the named member in s.members.
@@ -92,17 +120,18 @@ func (s *Snapshot) index(name string) (int, bool) {
 	})
 }
 
-// reflects reports whether the ring has m as it is.
+// reflects reports whether the ring has m as it is, or lacks a member that is
+// gone. If that one has a grace, the next review finds it.
 func (s *Snapshot) reflects(m swim.Member) bool {
 	i, found := s.index(m.Name)
-	if m.State != swim.Alive && m.State != swim.Suspect {
-		return !found
+	if !found {
+		return isGone(m)
 	}
-	return found && s.members[i] == m
+	return s.members[i] == m
 }
 
 // sameKeys reports whether each member has the same keys in both snapshots. A
-// member that was restarted has lost its own.
+// member that was restarted has lost its own, and one in its grace gets no writes.
 func (s *Snapshot) sameKeys(o *Snapshot) bool {
 	if s.perUnit != o.perUnit {
 		return false
@@ -119,7 +148,7 @@ func (s *Snapshot) sameKeys(o *Snapshot) bool {
 			return i == len(s.members) && j == len(o.members)
 		}
 		a, b := &s.members[i], &o.members[j]
-		if a.Name != b.Name || a.Epoch != b.Epoch || s.weights[i] != o.weights[j] {
+		if a.Name != b.Name || a.Epoch != b.Epoch || isGone(*a) != isGone(*b) || s.weights[i] != o.weights[j] {
 			return false
 		}
 		i, j = i+1, j+1

@@ -4,6 +4,7 @@ import (
 	"iter"
 	"time"
 
+	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/wire"
 )
 
@@ -46,6 +47,16 @@ func (m *Machine) RoundTrip(name string) (smoothed, deviation time.Duration, ok 
 	}
 	r := m.table.row(ref)
 	return time.Duration(r.roundTrip) * time.Microsecond, time.Duration(r.deviation) * time.Microsecond, true
+}
+
+// Gone returns the time at which a member failed or left. ok is false if its row
+// is live, whatever the users see.
+func (m *Machine) Gone(name string) (at time.Duration, ok bool) {
+	ref, ok := m.table.find(name)
+	if !ok || protocol.Live(m.table.row(ref).state) {
+		return 0, false
+	}
+	return m.table.changed[ref], true
 }
 
 // Len returns the number of live members, including the local one.

@@ -22,15 +22,31 @@ type solitude struct {
 	// askedAt is the time of the first ping since the last message from a member,
 	// or 0.
 	askedAt time.Duration
+	// Until outlivedUntil, this node takes itself for the last of a small cluster,
+	// which a new process has just joined.
+	outlivedUntil time.Duration
 }
+
+// maxOutlived is the maximum number of other members of such a cluster.
+const maxOutlived = 3
 
 // keepVerdict makes the private verdict about a member that of its row, since the member
 // was silent for long and does not respond now either. Others are not told: if they know
-// it, they know better.
+// it, they know better. Only those that join the last member of a cluster cannot know.
 func (m *Machine) keepVerdict(ref wire.Ref) {
 	u := wire.Update{Member: m.table.member(ref), From: m.cfg.Name, Cause: wire.Silent}
 	u.State = wire.Failed
-	m.setState(ref, &u, protocol.Expired, false)
+	u.Age = m.outlivedFor(ref)
+	m.setState(ref, &u, protocol.Expired, u.Age > 0)
+}
+
+// outlivedFor returns the age of a private verdict that the members which have
+// just joined cannot know of, and otherwise 0.
+func (m *Machine) outlivedFor(ref wire.Ref) uint32 {
+	if m.now >= m.solitude.outlivedUntil || !m.table.unsettled(ref) {
+		return 0
+	}
+	return age(min(m.now-m.solitude.since, m.ForgetAfter/2))
 }
 
 // startSolitude declares all members failed to the users of this node, when it
@@ -75,7 +91,10 @@ func (m *Machine) forgetInSolitude() {
 // others missed.
 func (m *Machine) leaveSolitude() {
 	sender, alone := m.in.from, m.solitude.alone
-	m.solitude = solitude{}
+	m.solitude.alone, m.solitude.askedAt = false, 0
+	if alone && sender == wire.Self && m.table.privatelyFailed <= maxOutlived {
+		m.solitude.outlivedUntil = m.now + solitudePeriods*m.ProbeInterval
+	}
 	if !alone || sender == wire.Self { // a new process says nothing about the others
 		return
 	}

@@ -163,6 +163,7 @@ type Peer struct {
 	// Only the Machine knows these, so the node sets them.
 	RTT, Jitter    time.Duration
 	StreamsBlocked bool
+	Gone           time.Time
 }
 
 // Peers returns the named members, or all, sorted by name, if there are no

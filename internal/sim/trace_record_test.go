@@ -157,6 +157,8 @@ func (r *recorder) readers(m *core.Machine, o *observed, now time.Duration, subj
 	read("Member", bit(isMember))
 	read("Peer", bit(isPeer))
 	read("RoundTrip", int64(smoothed), int64(deviation), bit(measured))
+	gone, isGone := m.Gone(subject)
+	read("Gone", int64(gone), bit(isGone))
 	read("BlocksPackets", bit(m.BlocksPackets(subject)))
 	read("StreamsBlocked", bit(m.StreamsBlocked(subject)))
 	r.printf("\n")

@@ -56,6 +56,11 @@ type withBoth struct {
 	stateful
 }
 
+type stateful interface {
+	LocalState(join bool) []byte
+	MergeState(from swim.Member, state []byte, join bool)
+}
+
 // The delegate has the optional methods of the next one, and no others.
 func TestDelegateHasTheMethodsOfNext(t *testing.T) {
 	m := swim.Member{Name: "m"}

@@ -30,7 +30,9 @@ var arrows = map[string][]string{
 	"disseminator":             {"std", "wire"},
 	"security":                 {"std", "", "wire", "internal/protocol", "internal/atomicfile", "internal/secret", "internal/textfile", "internal/envelope", "internal/host", "internal/unwrap", "+golang.org/x/crypto"},
 	"ring":                     {"std", ""},
-	"query":                    {"std", "", "internal/protocol", "tags"},
+	"query":                    {"std", "", "internal/nest", "internal/protocol", "tags"},
+	"registry":                 {"std", "", "internal/nest"},
+	"internal/nest":            {"std", ""},
 	"tags":                     {"std"},
 	"seeds":                    {"std", "internal/secret", "internal/textfile", "internal/address", "internal/sockerr"},
 	"internal/watch":           {"std", "internal/core", "wire", "internal/protocol"},
@@ -64,7 +66,7 @@ var arrows = map[string][]string{
 	"ops/metrics":              {"std", "", "internal/envelope"},
 	"ops/status":               {"std", "", "internal/control", "internal/guest", "internal/node", "internal/node/cause", "internal/node/seek", "internal/node/snapshot", "ops/metrics", "query", "security", "tags"},
 	"internal/sim":             {"std", "internal/broadcast", "internal/core", "wire", "internal/protocol", "codec", "selector", "disseminator"},
-	"internal/test/scenario":   {"std", "", "codec/gomsgpack", "internal/host", "internal/test/testenv", "query", "security", "selector", "swimtest", "transport", "wire"},
+	"internal/test/scenario":   {"std", "", "codec/gomsgpack", "internal/host", "internal/test/testenv", "query", "registry", "security", "selector", "swimtest", "transport", "wire"},
 }
 
 // forbidden are names that would make the Machine depend on more than its

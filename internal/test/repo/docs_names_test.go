@@ -30,7 +30,7 @@ var (
 	namedPackages = map[string]string{
 		"swim": ".", "wire": "wire", "transport": "transport", "codec": "codec", "selector": "selector",
 		"disseminator": "disseminator", "security": "security", "seeds": "seeds", "tags": "tags", "ring": "ring", "query": "query",
-		"swimtest": "swimtest", "metrics": "ops/metrics", "status": "ops/status",
+		"registry": "registry", "swimtest": "swimtest", "metrics": "ops/metrics", "status": "ops/status",
 	}
 	namedTypes = map[string]reflect.Type{
 		"Config": reflect.TypeFor[swim.Config](), "Timing": reflect.TypeFor[swim.Timing](), "Limits": reflect.TypeFor[swim.Limits](),

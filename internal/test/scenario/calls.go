@@ -37,7 +37,10 @@ func (r *run) call(p *process, s *step) {
 	case join:
 		c, seeds := r.begin(p, "Join", 0), r.addresses(s.b...)
 		r.background.Go(func() { r.finish(c, p.node.Join(ctx, seeds...)) })
+	case publish:
+		r.publish(p, s.n)
 	case ready:
+		r.awaitTables(p)
 		c := r.begin(p, "Ready", 0)
 		ctx, cancel := context.WithTimeout(ctx, callLimits[c.method])
 		r.background.Go(func() { r.finish(c, p.node.Ready(ctx)); cancel() })

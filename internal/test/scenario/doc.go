@@ -25,7 +25,8 @@
 // SWIM_TESTS=ci runs 40 seeds, and SWIM_TESTS=all 300. Seeds from 1,000,000 on
 // also have dismissals, and those from 2,000,000 on draw their layers. From
 // 2,000,000,000 on, all processes stop and start again, with snapshots or seeds,
-// late addresses and clocks that step; a TMPDIR in memory speeds those up. These
+// late addresses and clocks that step; a TMPDIR in memory speeds those up. From
+// 10,000,000,000 on, plans of both kinds also publish data in registries. These
 // flags list the seeds that break each promise, shrink the plan of one, and
 // print all that happens in a plan:
 //
@@ -61,7 +62,7 @@
 //	processes at a   kill, vanish, unplug, leave, pause, slow, start, start-moved, ...
 //	machines at a    wipe, clock
 //	links, a to b    cut, one-way, loss, delay, mtu, no-packets, no-streams, no-route
-//	calls at a       meta, broadcast, send, ask, rotate, dismiss, join, ready
+//	calls at a       meta, broadcast, send, ask, rotate, dismiss, join, ready, publish
 //
 // Two more kinds state what a plan expects of the last process of each place at a:
 //

@@ -65,6 +65,7 @@ type record struct {
 	heard     []receipt // broadcasts
 	missed    map[*record]int
 	messages  []receipt
+	published
 
 	// At the end, if it still ran:
 	members     []swim.Member

@@ -17,7 +17,7 @@ const smallPayload = 200
 var callLimits = map[string]time.Duration{
 	"Send": 30 * time.Second, "Ask": 15 * time.Second, "Leave": 5 * time.Second, "Close": time.Second,
 	"SetMeta": time.Second, "Broadcast": time.Second, "Dismiss": time.Second,
-	"Join": time.Minute, "Ready": 10 * time.Second, // Ready has a ctx that ends then
+	"Join": time.Minute, "Ready": 10 * time.Second, "Registry.Ready": 10 * time.Second, // Ready has a ctx that ends then
 }
 
 // index returns the position of the first receipt of a call, or -1.
@@ -74,10 +74,10 @@ func broadcastOrGap(h *history) string {
 }
 
 // unheard returns the maximum number of broadcasts of a process that p lacks.
-// Each question is one too.
+// Each question is one too, and so may each change of its table be.
 func (h *history) unheard(p, from *record) (n int) {
 	for _, c := range h.calls {
-		if c.by == from && (c.method == "Ask" || c.method == "Broadcast" && index(p.heard, c) < 0) {
+		if c.by == from && (c.method == "Ask" || c.method == "Publish" || c.method == "Broadcast" && index(p.heard, c) < 0) {
 			n++
 		}
 	}

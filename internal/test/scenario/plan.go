@@ -87,6 +87,7 @@ const (
 	dismiss   kind = "dismiss" // all members that they list as failed
 	join      kind = "join"    // through those at b
 	ready     kind = "ready"
+	publish   kind = "publish" // changes their tables; in a plan with this step, all have a registry
 )
 
 // Checks of the processes at a.
@@ -98,7 +99,7 @@ const (
 var (
 	startKinds = []kind{start, startBare, startMoved, startRenamed, startNew, startEarly}
 	linkKinds  = []kind{cut, oneWay, loss, delay, mtu, noPackets, noStreams, noRoute}
-	callKinds  = []kind{setMeta, broadcast, send, ask, rotate, dismiss, join, ready}
+	callKinds  = []kind{setMeta, broadcast, send, ask, rotate, dismiss, join, ready, publish}
 	kinds      = slices.Concat([]kind{kill, vanish, unplug, leave, pause, slow, wipe, clock, expect, await}, startKinds, linkKinds, callKinds)
 )
 

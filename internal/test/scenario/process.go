@@ -11,6 +11,7 @@ import (
 	"github.com/swim-go/swim"
 	machine "github.com/swim-go/swim/internal/host"
 	"github.com/swim-go/swim/query"
+	"github.com/swim-go/swim/registry"
 	"github.com/swim-go/swim/security"
 	"github.com/swim-go/swim/swimtest"
 )
@@ -22,6 +23,7 @@ type process struct {
 	cluster  *swimtest.Cluster // of this node alone, to pause it
 	node     *swim.Node
 	queries  *query.Queries
+	registry *registry.Registry // or nil
 	socket   *socket
 	machine  *machine.Host
 	snapshot string // its path, or ""
@@ -74,9 +76,9 @@ func (r *run) start(at int, s *step) *process {
 	r.equip(p, pl, early)
 	machine.Next.Store(p.machine)
 	defer machine.Next.Store(nil)
-	p.queries = query.New(r.delegate(p))
+	delegate := r.nest(p, r.delegate(p))
 	p.queries.Handle("echo", func(_ context.Context, _ swim.Member, payload []byte) ([]byte, error) { return payload, nil })
-	cfg := swim.Config{Name: p.name, Delegate: p.queries.Delegate(), Logger: r.logger(p), Snapshot: p.snapshot}
+	cfg := swim.Config{Name: p.name, Delegate: delegate, Logger: r.logger(p), Snapshot: p.snapshot}
 	switch {
 	case r.plan.discover:
 		cfg.Discover = func(context.Context) ([]string, error) { return r.addresses(), nil }
@@ -118,6 +120,7 @@ func (r *run) start(at int, s *step) *process {
 		p.delayed = append(p.delayed, span{r.now(), r.now() + samplePeriod})
 	}
 	r.notePhase()
+	r.awaitTables(p)
 	events := p.node.Events(context.Background())
 	r.background.Go(func() {
 		for e := range events {

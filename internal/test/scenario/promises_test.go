@@ -49,7 +49,15 @@ const (
 	// Two pairs form while the network is cut.
 	coldBoot = "nodes=4 snapshots; 1s leave a=0-3; 10s cut a=0-1 b=2-3 for=40s; 10s start a=0-3"
 	talking  = "nodes=3; 1s broadcast a=0 for=2s every=1s; 1s send a=0 b=1; 1s meta a=0"
+	// The third process has too little memory for the table of the first.
+	publishing = "nodes=3; 1s publish a=0 n=40000 for=8s every=500ms; 10s cut a=0 b=1-2 for=30s; 12s publish a=0 n=9; 100s ready a=1"
 )
+
+// lastOf returns what the second process of that plan last read from the first.
+func lastOf(h *history) *reading {
+	all := h.processes[1].readings["n0"]
+	return &all[len(all)-1]
+}
 
 var bugs = []bug{
 	{promise: "majority-ends", plan: cutOff, configure: slowProbes},
@@ -85,6 +93,19 @@ var bugs = []bug{
 	{promise: "send-nil-is-delivered", plan: talking, configure: delegated(func(d *faulty) { d.messages = 0 })},
 	{promise: "send-succeeds", plan: talking, falsify: func(h *history) { h.callsOf("Send")[0].err = swim.ErrUnconfirmed }},
 	{promise: "query-is-answered", plan: talking, configure: delegated(func(d *faulty) { d.messages = 0 })},
+	{promise: "registry-one-writer", plan: publishing, falsify: func(h *history) { lastOf(h).table = h.processes[1].states[0] }},
+	{promise: "registry-is-local", plan: publishing, falsify: func(h *history) { h.processes[0].writes[1].read = h.processes[0].states[0] }},
+	{promise: "registry-in-order", plan: publishing, falsify: func(h *history) { lastOf(h).table = h.processes[0].states[1] }},
+	{promise: "registry-in-order", plan: publishing, falsify: func(h *history) { h.processes[1].readings["n0"][2].table = nil }},
+	{promise: "registry-lifetime", plan: publishing, falsify: func(h *history) { h.processes[1].readings["n0"][1].unlisted = true }},
+	{promise: "registry-returns", plan: publishing, configure: delegated(func(d *faulty) { d.messages = 0 })},
+	{promise: "registry-converges", plan: "nodes=3; 1s publish a=0 n=9 for=5s every=1s", configure: delegated(func(d *faulty) { d.broadcasts = 0 })},
+	{promise: "registry-changes", plan: publishing, falsify: func(h *history) { p := h.processes[1]; p.changes = p.changes[1:] }},
+	{promise: "registry-changes", plan: publishing, falsify: func(h *history) { p := h.processes[1]; p.changes = append(p.changes, p.changes[len(p.changes)-1]) }},
+	{promise: "registry-ready", plan: publishing, falsify: func(h *history) { clear(h.processes[1].readies[1].owners) }},
+	{promise: "registry-is-bounded", plan: publishing, falsify: func(h *history) { h.processes[2].mostBytes = scarceBytes + 1 }},
+	{promise: "registry-is-bounded", plan: publishing, falsify: func(h *history) { h.processes[2].stats.Behind++ }},
+	{promise: "registry-is-bounded", plan: publishing, falsify: func(h *history) { h.callsOf("Publish")[0].err = &swim.SizeError{} }},
 	{promise: "calls-return", plan: talking, configure: wrapped(func(w *wrapper) { w.closeTime = 2 * time.Second })},
 	{promise: "traffic-idles", plan: talking, configure: wrapped(func(w *wrapper) { w.copies = 3 })},
 	{promise: "nothing-is-left", plan: talking, configure: wrapped(func(w *wrapper) { w.keepsStreams = true })},
@@ -226,7 +247,7 @@ func TestPlansAreAsDescribed(t *testing.T) {
 	const seeds = 1000
 	seen, large := make(map[kind]bool), 0
 	for i := range uint64(seeds) {
-		seed := i + [...]uint64{0, firstDismissingSeed, firstLayeredSeed, firstColdSeed}[i%4]
+		seed := i + [...]uint64{0, firstDismissingSeed, firstLayeredSeed, firstColdSeed, firstPublishingSeed}[i%5]
 		p := generate(seed)
 		if back, err := parse(p.String()); err != nil || !reflect.DeepEqual(back, generate(seed)) {
 			t.Fatalf("%v\nis read as\n%v: %v", p, back, err)
@@ -241,7 +262,7 @@ func TestPlansAreAsDescribed(t *testing.T) {
 			seen[s.kind] = true
 		}
 	}
-	for _, k := range []kind{unplug, noRoute, join, ready, expect, await} { // only in stored plans
+	for _, k := range []kind{unplug, noRoute, join, expect, await} { // only in stored plans
 		seen[k] = true
 	}
 	if len(seen) != len(kinds) || large < seeds/20 || large > seeds/5 {

@@ -249,6 +249,7 @@ func (r *run) sample() {
 		if p.pausedBy > 0 {
 			continue
 		}
+		r.readTables(p)
 		if p.node.Majority(r.size) {
 			p.majority = append(p.majority, now)
 		}

@@ -34,6 +34,7 @@ func (r *run) settle() {
 	}
 	synctest.Wait()
 	for _, p := range r.living() {
+		r.readLastTables(p)
 		p.members, p.missing, p.hasMajority = p.node.Members(), missingAt(p.node), p.node.Majority(r.size)
 	}
 	r.end = r.now()

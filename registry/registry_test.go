@@ -1,0 +1,429 @@
+package registry
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"maps"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/swim-go/swim"
+	"github.com/swim-go/swim/internal/test/testenv"
+	"github.com/swim-go/swim/swimtest"
+	"github.com/swim-go/swim/transport"
+)
+
+// The checkers in internal/test/scenario try each promise under random faults.
+// These tests have the cases that such plans lack.
+
+// cluster has a registry for each node.
+type cluster struct {
+	*swimtest.Cluster
+	t   *testing.T
+	r   []*Registry
+	log testenv.Log
+}
+
+// setup changes the configuration of a node and its registry.
+type setup func(i int, cfg *swim.Config, o *Options)
+
+func newCluster(t *testing.T, n int, change setup) *cluster {
+	c := &cluster{t: t}
+	c.Cluster = swimtest.NewCluster(t, n, c.configure(change))
+	time.Sleep(2 * time.Second)
+	return c
+}
+
+func (c *cluster) configure(change setup) func(int, *swim.Config) {
+	return func(i int, cfg *swim.Config) {
+		var o Options
+		if cfg.Logger = slog.New(slog.NewTextHandler(&c.log, &slog.HandlerOptions{Level: slog.LevelWarn})); change != nil {
+			change(i, cfg, &o)
+		}
+		c.r = append(c.r, New(cfg.Delegate, o))
+		cfg.Delegate = c.r[i].Delegate()
+	}
+}
+
+// fill gives a node n entries with values of a size.
+func (c *cluster) fill(i, n, bytes int, text string) {
+	c.t.Helper()
+	entries := make(map[string]string)
+	for k := range n {
+		entries[fmt.Sprint("key-", k)] = strings.Repeat(text, bytes)
+	}
+	if err := c.r[i].SetAll(entries); err != nil {
+		c.t.Fatal(err)
+	}
+}
+
+func (c *cluster) copyOf(owner, at int) map[string]string {
+	entries := make(map[string]string)
+	for e := range c.r[at].All("") {
+		if e.Owner == c.Nodes[owner].Local().Name {
+			entries[e.Key] = e.Value
+		}
+	}
+	return entries
+}
+
+// wantCopy checks after a time that a node has the table of another one.
+func (c *cluster) wantCopy(after time.Duration, owner, at int) {
+	c.t.Helper()
+	time.Sleep(after)
+	if got, want := c.copyOf(owner, at), c.copyOf(owner, owner); !maps.Equal(got, want) {
+		c.t.Fatalf("node %d has %d entries of node %d, which differ from its %d; %+v", at, len(got), owner, len(want), c.r[at].Stats())
+	}
+}
+
+func (c *cluster) ready(i int, timeout time.Duration) error {
+	ctx, cancel := context.WithTimeout(c.t.Context(), timeout)
+	defer cancel()
+	return c.r[i].Ready(ctx)
+}
+
+func TestDelegateContract(t *testing.T) {
+	swimtest.TestDelegate(t, func() swim.Delegate { return New(nil, Options{}).Delegate() })
+}
+
+func TestReads(t *testing.T) {
+	testenv.Virtual(t, func(t *testing.T) {
+		c := newCluster(t, 3, nil)
+		for _, i := range []int{2, 0, 1} {
+			c.r[i].SetAll(map[string]string{"b/\x00\xff": fmt.Sprint(i), fmt.Sprint("a/", i): "", "": "empty"})
+			time.Sleep(time.Second)
+		}
+		want := []Entry{{"node-0", "b/\x00\xff", "0"}, {"node-1", "b/\x00\xff", "1"}, {"node-2", "b/\x00\xff", "2"}}
+		r := c.r[1]
+		if got := slices.Collect(r.Lookup("b/\x00\xff")); !slices.Equal(got, want) || !slices.Equal(slices.Collect(r.All("b")), want) {
+			t.Errorf("got %q, want %q", got, want)
+		}
+		if value, ok := r.Get("node-2", "a/2"); !ok || value != "" {
+			t.Errorf("an empty value is read as %q, %v", value, ok)
+		}
+		if _, ok := r.Get("node-2", "a/1"); ok {
+			t.Error("Get returns the entry of another owner")
+		}
+		for e := range r.Lookup("") { // no lock is held
+			r.Delete(e.Key, "a/1", "b/\x00\xff", "unknown")
+		}
+		c.wantCopy(time.Second, 1, 0)
+		if s := c.r[0].Stats(); s.Entries != 6 || s.Bytes != 2*(3*entryOverhead+13) || s.Behind != 0 || s.Fetches != 2 {
+			t.Errorf("%+v", s)
+		}
+		c.Start(c.configure(nil)) // it fetches a table that has become empty
+		if err := c.ready(3, time.Second); err != nil {
+			t.Error(err)
+		}
+	})
+}
+
+func TestReadsAllocateNothing(t *testing.T) {
+	testenv.Sequential(t)
+	r := New(nil, Options{})
+	r.Set("key", "value")
+	found := 0
+	if n := testing.AllocsPerRun(100, func() {
+		r.Get("", "key")
+		for range r.Lookup("key") {
+			found++
+		}
+	}); n > 0 || found == 0 {
+		t.Errorf("%v allocations, and %d entries", n, found)
+	}
+}
+
+func TestOversizedWritesChangeNothing(t *testing.T) {
+	r := New(nil, Options{Bytes: 100_000})
+	longest := strings.Repeat("v", maxValueBytes)
+	for range 2 { // the old value makes room for the new one
+		if err := r.Set(strings.Repeat("k", maxKeyBytes), longest); err != nil {
+			t.Fatal(err)
+		}
+	}
+	before := r.Stats()
+	for what, entries := range map[string]map[string]string{
+		"key":   {"fine": "", strings.Repeat("k", maxKeyBytes+1): ""},
+		"value": {"fine": "", "key": longest + "v"},
+		"table": {"fine": "", "key": longest},
+	} {
+		if err, ok := errors.AsType[*swim.SizeError](r.SetAll(entries)); !ok || err.What != what || r.Stats() != before {
+			t.Errorf("%s: %v, and %+v", what, err, r.Stats())
+		}
+	}
+}
+
+func TestBeforeStartAndAfterClose(t *testing.T) {
+	testenv.Virtual(t, func(t *testing.T) {
+		r := New(nil, Options{})
+		r.Set("key", "value")
+		changes := r.Changes(t.Context(), "")
+		got := []Change{<-changes}
+		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+		defer cancel()
+		if err := r.Ready(ctx); !errors.Is(err, context.DeadlineExceeded) || !strings.Contains(err.Error(), "Config.Delegate") {
+			t.Errorf("Ready without a node: %v", err)
+		}
+		c := swimtest.NewCluster(t, 1, func(_ int, cfg *swim.Config) { cfg.Delegate = r.Delegate() })
+		if err := r.Ready(ctx); err != nil {
+			t.Errorf("Ready with a context that has ended: %v", err)
+		}
+		c.Kill(0)
+		synctest.Wait()
+		if got[0] != (Change{Entry: Entry{"", "key", "value"}}) || !slices.Equal(slices.Collect(r.All("")), []Entry{{"node-0", "key", "value"}}) {
+			t.Errorf("the change is %v, and the entries are %v", got, slices.Collect(r.All("")))
+		}
+		for range changes { // it is closed
+		}
+		if err := r.Set("key", "other"); !errors.Is(err, swim.ErrClosed) {
+			t.Errorf("Set after Close: %v", err)
+		}
+	})
+}
+
+func TestSlowReaderGetsMergedChanges(t *testing.T) {
+	testenv.Virtual(t, func(t *testing.T) {
+		r := New(nil, Options{})
+		r.SetAll(map[string]string{"k/b": "1", "k/a": "1", "k/c": "1", "other": "1"})
+		changes := r.Changes(t.Context(), "k/")
+		want := func(text string) {
+			t.Helper()
+			var got []string
+			for more := true; more; {
+				synctest.Wait()
+				select {
+				case c := <-changes:
+					got = append(got, fmt.Sprint(c.Key, "=", c.Value, map[bool]string{true: " removed"}[c.Removed]))
+				default:
+					more = false
+				}
+			}
+			if strings.Join(got, ", ") != text {
+				t.Errorf("got %q, want %s", got, text)
+			}
+		}
+		want("k/a=1, k/b=1, k/c=1")
+		r.Set("k/first", "1")
+		synctest.Wait() // the channel offers it
+		for i := range 1000 {
+			r.SetAll(map[string]string{"k/a": fmt.Sprint(i), fmt.Sprint("k/", i): "", "other": fmt.Sprint(i)})
+			r.Delete(fmt.Sprint("k/", i), "k/b")
+		}
+		r.Set("k/b", "1")
+		r.Set("k/c", "2")
+		r.Delete("k/c")
+		want("k/first=1, k/a=999, k/c=1 removed")
+	})
+}
+
+// Tables and writes may be larger than any payload, and their owner keeps
+// writing during a fetch.
+func TestLargeTables(t *testing.T) {
+	for name, change := range testenv.SampleByName("small payloads", map[string]setup{
+		"default":        nil,
+		"small payloads": func(_ int, cfg *swim.Config, _ *Options) { cfg.Limits.PayloadBytes = 20_000 },
+	}) {
+		t.Run(name, func(t *testing.T) {
+			testenv.Virtual(t, func(t *testing.T) {
+				c := newCluster(t, 2, change)
+				c.Network.SetFaults(transport.Faults{MinDelay: 10 * time.Millisecond, MaxDelay: 10 * time.Millisecond})
+				c.fill(0, 20, maxValueBytes, "a")
+				c.wantCopy(15*time.Second, 0, 1)
+				c.Start(c.configure(change))
+				for i := range 100 {
+					c.r[0].SetAll(map[string]string{"key-0": fmt.Sprint(i), "key-9": fmt.Sprint(i)})
+					time.Sleep(100 * time.Millisecond)
+					if got := c.copyOf(0, 2); got["key-0"] != got["key-9"] {
+						t.Fatalf("a copy has a part of one SetAll")
+					}
+				}
+				c.wantCopy(time.Second, 0, 2)
+				if s := c.r[2].Stats(); s.Fetches != 2 {
+					t.Errorf("the held batches have not continued the fetch: %+v", s)
+				}
+				c.fill(0, 1, 30_000, "b")
+				c.wantCopy(15*time.Second, 0, 2)
+			})
+		})
+	}
+}
+
+func TestManyWritesBecomeAFetch(t *testing.T) {
+	testenv.Virtual(t, func(t *testing.T) {
+		c := newCluster(t, 2, nil)
+		c.fill(0, 2*maxBatchBytes/entryOverhead, 1, "a")
+		c.wantCopy(time.Second, 0, 1)
+		if s := c.r[1].Stats(); s.Fetches != 2 || s.Dropped != 0 {
+			t.Errorf("%+v", s)
+		}
+	})
+}
+
+// One owner cannot keep the others out, and its copy returns when it fits.
+func TestLargestCopyIsDropped(t *testing.T) {
+	testenv.Virtual(t, func(t *testing.T) {
+		c := newCluster(t, 3, func(i int, _ *swim.Config, o *Options) { o.Bytes = []int{10_000, 0, 0}[i] })
+		c.fill(1, 9, 1000, "a")
+		c.wantCopy(time.Second, 1, 0)
+		c.fill(2, 2, 1000, "b")
+		c.wantCopy(time.Minute, 2, 0)
+		if s := c.r[0].Stats(); s.Behind != 1 || s.Entries != 2 || c.log.Count("raise Options.Bytes") != 1 {
+			t.Errorf("%+v, and the log is\n%s", s, &c.log)
+		}
+		if err := c.ready(0, time.Second); !errors.Is(err, context.DeadlineExceeded) || !strings.Contains(err.Error(), "node-1 (its 9621 bytes") {
+			t.Errorf("Ready: %v", err)
+		}
+		c.r[1].Delete("key-0", "key-1")
+		c.wantCopy(lastRetry+time.Second, 1, 0)
+		c.Kill(2)
+		c.Start(c.configure(func(_ int, cfg *swim.Config, _ *Options) { cfg.Name = "late" }))
+		c.Partition([]int{0}, []int{3})
+		c.fill(3, 4, 1000, "c") // it comes by a fetch, and is smaller than that of node-1
+		time.Sleep(time.Minute)
+		c.Network.Heal()
+		c.wantCopy(time.Minute, 3, 0)
+	})
+}
+
+func TestMembersWithoutARegistry(t *testing.T) {
+	testenv.Virtual(t, func(t *testing.T) {
+		c := newCluster(t, 2, func(i int, cfg *swim.Config, o *Options) {
+			if cfg.Meta = "owner"; i == 1 {
+				o.Owners = func(m swim.Member) bool { return m.Meta == "owner" }
+			}
+		})
+		c.Start(nil) // it says that it takes no messages
+		c.Start(func(_ int, cfg *swim.Config) {
+			cfg.Delegate = swim.DelegateFuncs{Message: func(swim.Member, []byte) {}}
+		})
+		c.r[0].Set("key", "value")
+		err := c.ready(0, time.Minute)
+		if err == nil || !strings.Contains(err.Error(), "of node-3 (no response") || c.log.Count("Options.Owners") != 1 {
+			t.Errorf("Ready: %v; the log is\n%s", err, &c.log)
+		}
+		if err := c.ready(1, time.Second); err != nil {
+			t.Errorf("Ready with Options.Owners: %v", err)
+		}
+		c.Nodes[0].SetMeta("other")
+		if time.Sleep(time.Second); len(c.copyOf(0, 1)) > 0 {
+			t.Error("the entries of a member that is no owner any more stay")
+		}
+		c.Nodes[0].SetMeta("owner")
+		c.wantCopy(time.Second, 0, 1)
+		time.AfterFunc(time.Second, func() { c.Nodes[3].Close() })
+		if err := c.ready(0, time.Minute); err != nil {
+			t.Errorf("Ready waits for a member that has failed: %v", err)
+		}
+	})
+}
+
+func TestSilentOwnersDelayNoOther(t *testing.T) {
+	testenv.Slow(t)
+	testenv.Virtual(t, func(t *testing.T) {
+		c := newCluster(t, 1, nil)
+		c.r[0].Set("key", "value")
+		for i := range 2 * maxFetches {
+			c.r = append(c.r, nil)
+			c.Start(func(_ int, cfg *swim.Config) {
+				cfg.Name, cfg.Delegate = fmt.Sprint("mute-", i), swim.DelegateFuncs{Message: func(swim.Member, []byte) {}}
+			})
+		}
+		c.Start(c.configure(nil))
+		c.wantCopy(3*time.Second, 0, len(c.r)-1)
+	})
+}
+
+func TestEntriesGoWhileACallbackBlocks(t *testing.T) {
+	testenv.Virtual(t, func(t *testing.T) {
+		c := newCluster(t, 3, func(_ int, cfg *swim.Config, _ *Options) {
+			cfg.Delegate = swim.DelegateFuncs{Message: func(swim.Member, []byte) { <-t.Context().Done() }}
+		})
+		c.r[1].Set("key", "value")
+		c.wantCopy(time.Second, 1, 0)
+		c.Nodes[2].Send(t.Context(), "node-0", nil)
+		c.Kill(1)
+		if time.Sleep(time.Second); c.r[0].Stats().Entries > 0 {
+			t.Error("the entry of a dead member stays")
+		}
+	})
+}
+
+// The program's own lost broadcasts cause a fetch, but no table is sent.
+func TestUnchangedTableIsNotSent(t *testing.T) {
+	testenv.Virtual(t, func(t *testing.T) {
+		var missed atomic.Int64
+		c := newCluster(t, 2, func(_ int, cfg *swim.Config, _ *Options) {
+			cfg.Compression, cfg.Delegate = swim.CompressNone, swim.DelegateFuncs{Missed: func(swim.Member, int) { missed.Add(1) }}
+		})
+		c.fill(0, 10, 10_000, "a")
+		c.wantCopy(time.Minute, 0, 1)
+		before := c.Nodes[0].Stats().StreamBytesOut
+		c.r[1].Delegate().NotifyMissed(c.Nodes[0].Local(), 1)
+		c.wantCopy(time.Second, 0, 1)
+		if sent, s := c.Nodes[0].Stats().StreamBytesOut-before, c.r[1].Stats(); sent > 2000 || s.Fetches != 2 || s.Behind != 0 || missed.Load() != 1 {
+			t.Errorf("%d bytes, %+v, and %d calls of NotifyMissed", sent, s, missed.Load())
+		}
+	})
+}
+
+func TestBadPayloadsAreDroppedAndCounted(t *testing.T) {
+	testenv.Virtual(t, func(t *testing.T) {
+		var passed atomic.Int64
+		c := newCluster(t, 2, func(_ int, cfg *swim.Config, _ *Options) {
+			cfg.Delegate = swim.DelegateFuncs{
+				Message:   func(swim.Member, []byte) { passed.Add(1) },
+				Broadcast: func(swim.Member, string, []byte) { passed.Add(1) },
+			}
+		})
+		c.r[0].Set("key", "value")
+		batches := [][]byte{
+			nil, {9, 1, 2},
+			batch{first: 2, last: 1}.encode(),
+			batch{first: 1, last: 2, edits: []edit{{key: "b"}, {key: "a"}}}.encode(),
+			batch{first: 1, last: 2, edits: []edit{{key: strings.Repeat("k", maxKeyBytes+1)}}}.encode(),
+			batch{first: 1, last: 2, edits: []edit{{key: "k", value: "cut"}}}.encode()[:7],
+		}
+		for _, b := range batches {
+			c.Nodes[0].Broadcast(t.Context(), channel, b)
+		}
+		messages := [][]byte{[]byte(magic), []byte(magic + "\x09"), append(request{}.encode(), 0), page{size: 1 << 63}.encode()}
+		for _, m := range messages {
+			c.Nodes[0].Send(t.Context(), "node-1", m)
+		}
+		c.Nodes[0].Broadcast(t.Context(), "other", nil)
+		c.Nodes[0].Send(t.Context(), "node-1", nil)
+		c.wantCopy(time.Second, 0, 1)
+		if s := c.r[1].Stats(); int(s.Dropped) != len(batches)+len(messages) || passed.Load() != 2 || c.log.Count("invalid payload") != 4 {
+			t.Errorf("%+v; %d payloads are passed on; the log is\n%s", s, passed.Load(), &c.log)
+		}
+	})
+}
+
+// Writers pause for longer if there are more of them.
+func TestBatchesArePaced(t *testing.T) {
+	testenv.Slow(t)
+	testenv.Virtual(t, func(t *testing.T) {
+		c := newCluster(t, 30, nil)
+		write := func() (batches uint64) {
+			before := c.Nodes[0].Stats().Broadcasts.Delivered
+			for i := range 200 {
+				for _, r := range c.r {
+					r.Set("load", fmt.Sprint(i))
+				}
+				time.Sleep(5 * time.Millisecond)
+			}
+			return c.Nodes[0].Stats().Broadcasts.Delivered - before
+		}
+		write()
+		if n := write(); n < 400 || n > 520 {
+			t.Errorf("%d batches in a second, want about 500", n)
+		}
+		c.wantCopy(time.Second, 29, 0)
+	})
+}

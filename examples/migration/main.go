@@ -1,6 +1,6 @@
 // Migration shows how a program that used hashicorp/memberlist looks with swim:
-// a Delegate with metadata, broadcasts and state, a check of new members, and a
-// graceful end. docs/migration.md maps the names.
+// metadata, a table of services, a check of new members, and a graceful end.
+// docs/migration.md maps the names.
 package main
 
 import (
@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim"
+	"github.com/swim-go/swim/registry"
 	"github.com/swim-go/swim/tags"
 )
 
@@ -21,15 +22,12 @@ func main() {
 	seed := ann.node.Local().Addr
 	bob := start(ctx, "bob", "production", seed)
 
-	check(ann.offer(ctx, "web"))
-	bob.await("web", 1)
-	fmt.Println("bob received a broadcast: web is offered by", bob.members("web"))
-	check(bob.offer(ctx, "web", "mail"))
-	ann.await("mail", 1)
+	check(ann.services.Set("web", "10.0.0.1:80"))
+	fmt.Println("bob sees that web is offered by", bob.await(ctx, "web", 1))
+	check(bob.services.SetAll(map[string]string{"web": "10.0.0.2:80", "mail": "10.0.0.2:25"}))
 
 	cid := start(ctx, "cid", "production", seed)
-	cid.await("web", 2)
-	fmt.Println("cid joined later and received the state: web is offered by", cid.members("web"))
+	fmt.Println("cid joined later: web is offered by", cid.await(ctx, "web", 2))
 
 	eve, err := swim.Start(config("eve", "staging"))
 	check(err)
@@ -39,19 +37,24 @@ func main() {
 	}
 
 	check(stop(ctx, bob.node))
-	cid.await("web", 1)
-	fmt.Println("bob left: web is offered by", cid.members("web"))
+	fmt.Println("bob left: web is offered by", cid.await(ctx, "web", 1))
+}
+
+// member is a node, and the services that all members offer.
+type member struct {
+	node     *swim.Node
+	services *registry.Registry
 }
 
 // start replaces Create and Join.
-func start(ctx context.Context, name, env string, seeds ...string) *registry {
-	r := newRegistry()
+func start(ctx context.Context, name, env string, seeds ...string) member {
+	services := registry.New(nil, registry.Options{})
 	cfg := config(name, env)
-	cfg.Delegate = r
+	cfg.Delegate = services.Delegate() // was a Delegate with broadcasts and state
 	node, err := swim.Start(cfg)
 	check(err)
 	check(node.Join(ctx, seeds...))
-	return r
+	return member{node, services}
 }
 
 // config replaces DefaultLANConfig and the fields set on it.
@@ -94,10 +97,18 @@ func seedsOf(hosts func() []net.IP) func(context.Context) ([]string, error) {
 	}
 }
 
-// await waits until a number of members offer a service.
-func (r *registry) await(service string, members int) {
-	for len(r.members(service)) != members {
-		<-r.changed
+// await returns the members that offer a service, as soon as they are n.
+func (m member) await(ctx context.Context, service string, n int) (names []string) {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	for changes := m.services.Changes(ctx, service); ; <-changes {
+		names = names[:0]
+		for e := range m.services.Lookup(service) {
+			names = append(names, e.Owner)
+		}
+		if len(names) == n {
+			return names
+		}
 	}
 }
 

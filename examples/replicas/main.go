@@ -1,15 +1,14 @@
 //go:build unix
 
-// Replicas is a cache over HTTP: five nodes keep copies of the values of a
-// database, two of each. Any node takes any read or write.
+// Replicas is a store in memory that keeps two copies of each key, on the
+// members that package ring chooses. Any node takes any read or write.
 //
-// The program starts the nodes as processes, reads and writes all the time, and
-// does to them what happens in production: one is killed and one is stopped for
-// 25 seconds, each in the middle of a write, and all are replaced one by one. It
-// exits with 0 only if no node keeps a stale value through any of it.
+// The program starts the nodes as processes, writes all the time, and does to
+// them what happens in production. It exits with 0 only if, after each step, no
+// confirmed write is lost and every key has two copies.
 //
-// It takes about a minute. The cache is in cache.go, with what it promises, and
-// its HTTP interface in node.go.
+// It takes about 15 seconds. store.go and handover.go are the part to copy,
+// and docs/sharding.md explains them.
 package main
 
 import (
@@ -23,19 +22,15 @@ import (
 	"time"
 )
 
-// pause is the time for which a node is stopped. The cluster repeats broadcasts
-// for ten seconds, so the node has missed some for good.
-const pause = 25 * time.Second
-
 func main() {
 	log.SetFlags(0)
 	log.SetPrefix("replicas: ")
-	if len(os.Args) > 3 && os.Args[1] == "node" {
+	if len(os.Args) > 2 && os.Args[1] == "node" {
 		go func() {
 			_, _ = io.Copy(io.Discard, os.Stdin)
 			log.Fatalf("%s: the program that started this node has ended", os.Args[2])
 		}()
-		if err := runNode(os.Args[2], os.Args[3], os.Args[4:]); err != nil {
+		if err := runNode(os.Args[2], os.Args[3:]); err != nil {
 			log.Fatalf("%s: %v", os.Args[2], err)
 		}
 		return
@@ -50,76 +45,66 @@ func main() {
 func run(ctx context.Context) error {
 	c := new(cluster)
 	defer c.end()
-	if err := c.startAll(ctx); err != nil {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	if err := c.start(ctx, "node-1", "node-2", "node-3"); err != nil {
 		return err
 	}
-	fmt.Printf("Five nodes cache %d values of a database. Clients read and write all the time.\n\n", values)
-	go c.load(ctx)
+	client := &client{cluster: c, confirmed: make(map[string]int64)}
+	for range firstKeys {
+		_ = client.write(ctx) // only confirmed writes are checked
+	}
+	fmt.Print("Three nodes keep two copies of each key. A client writes all the time.\n\n")
+	go client.load(ctx)
 	for _, step := range []struct {
 		name string
 		do   func(ctx context.Context, c *cluster) error
 	}{
-		{"no faults", func(context.Context, *cluster) error { return sleep(ctx, 3*time.Second) }},
-		{"node-2 is killed during a write", kill},
-		{"node-3 is stopped for 25 s during a write", stopAndContinue},
-		{"all nodes are replaced, one by one", update},
+		{"three more nodes join", func(ctx context.Context, c *cluster) error { return c.start(ctx, "node-4", "node-5", "node-6") }},
+		{"all are restarted, one by one", restartAll},
+		{"node-2 is killed, and back in 1 s", kill},
+		{"node-3 is paused for 9 s", pause},
+		{"node-4 leaves for good", func(_ context.Context, c *cluster) error { return c.stop("node-4", syscall.SIGUSR1) }},
 	} {
 		if err := step.do(ctx, c); err != nil {
 			return fmt.Errorf("%s: %w", step.name, err)
 		}
-		if err := c.settle(ctx); err != nil {
+		keys, err := client.check(ctx)
+		if err != nil {
 			return fmt.Errorf("%s: %w", step.name, err)
 		}
-		fmt.Println(c.report(step.name))
+		fmt.Printf("%-36s all %d keys have two copies\n", step.name, keys)
 	}
-	fmt.Println("\nNo node keeps a stale value.")
+	fmt.Println("\nNo confirmed write is lost.")
 	return nil
 }
 
-// kill kills a node after the database has written a value for it, and before it
-// tells the others. A new process replaces it.
+func restartAll(ctx context.Context, c *cluster) error {
+	for _, p := range c.ready() {
+		if err := c.stop(p.name, syscall.SIGTERM); err != nil {
+			return err
+		}
+		time.Sleep(300 * time.Millisecond)
+		if err := c.start(ctx, p.name); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 func kill(ctx context.Context, c *cluster) error {
-	if err := c.interrupt(ctx, 1, syscall.SIGKILL); err != nil {
+	if err := c.stop("node-2", syscall.SIGKILL); err != nil {
 		return err
 	}
-	if err := sleep(ctx, 2*time.Second); err != nil {
-		return err
-	}
-	if err := c.settle(ctx); err != nil { // until the others notice the crash
-		return err
-	}
-	return c.restart(ctx, 1)
+	time.Sleep(time.Second)
+	return c.start(ctx, "node-2")
 }
 
-// stopAndContinue does the same with a node that continues later.
-func stopAndContinue(ctx context.Context, c *cluster) error {
-	if err := c.interrupt(ctx, 2, syscall.SIGSTOP); err != nil {
+func pause(_ context.Context, c *cluster) error {
+	p := c.named("node-3").cmd.Process
+	if err := p.Signal(syscall.SIGSTOP); err != nil {
 		return err
 	}
-	if err := sleep(ctx, pause); err != nil {
-		return err
-	}
-	return c.resume(ctx, 2)
-}
-
-// update replaces all nodes, as a new version is rolled out.
-func update(ctx context.Context, c *cluster) error {
-	for i := range c.nodes {
-		if err := c.terminate(i); err != nil {
-			return err
-		}
-		if err := c.restart(ctx, i); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-func sleep(ctx context.Context, d time.Duration) error {
-	select {
-	case <-time.After(d):
-		return nil
-	case <-ctx.Done():
-		return ctx.Err()
-	}
+	time.Sleep(9 * time.Second)
+	return p.Signal(syscall.SIGCONT)
 }

@@ -3,56 +3,44 @@
 package main
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
-	"log"
-	"math/rand/v2"
 	"net"
 	"net/http"
+	"os"
 	"os/signal"
-	"slices"
-	"strings"
 	"syscall"
 	"time"
 
 	"github.com/swim-go/swim"
-	"github.com/swim-go/swim/ring"
+	"github.com/swim-go/swim/tags"
 )
 
-// copies is the number of nodes that keep each value.
-const copies = 2
+const (
+	// requestTimeout is the time that a node or the client waits for a response.
+	requestTimeout = 2 * time.Second
+	// stopTimeout is longer than a grace, which a node may have to wait for.
+	stopTimeout     = time.Minute
+	maxRequestBytes = 16 << 20
+)
 
-// peerTimeout is the time that a node waits for the copy of another one, before
-// it asks the next. It also ensures that a node which is stopped while it
-// responds delivers no old value when it runs again.
-const peerTimeout = 300 * time.Millisecond
-
-// server is the HTTP interface of a node. Any node takes any request.
-type server struct {
-	database string // its URL
-	node     *swim.Node
-	ring     *ring.Ring
-	cache    *cache
-}
-
-// runNode runs a node until SIGTERM.
-func runNode(name, database string, seeds []string) error {
-	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM)
-	defer stop()
+// runNode runs a node until SIGTERM, which announces a restart, or SIGUSR1,
+// which retires it. It prints its address, and its URL when it takes requests.
+func runNode(name string, seeds []string) error {
+	signals := make(chan os.Signal, 1)
+	signal.Notify(signals, syscall.SIGTERM, syscall.SIGUSR1)
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		return err
 	}
-	c := newCache(func(ctx context.Context, key string) (string, error) {
-		return request(ctx, http.MethodGet, database+"/values/"+key, "")
-	})
-	go c.watch(context.Background())
+	url := "http://" + listener.Addr().String()
 	node, err := swim.Start(swim.Config{
-		Name: name, Bind: "127.0.0.1:0", Seeds: seeds, Delegate: c,
-		Meta:       listener.Addr().String(), // tells the others where to send requests
-		MinMembers: 3,
+		Name: name, Bind: "127.0.0.1:0", Seeds: seeds, MinMembers: 3,
+		Meta: tags.Encode(map[string]string{"url": url}),
 	})
 	if err != nil {
 		return err
@@ -60,105 +48,93 @@ func runNode(name, database string, seeds []string) error {
 	defer node.Close()
 	fmt.Println(node.Local().Addr)
 
-	// A node that is alone hears of no changes, so it must not keep values yet.
-	if err := node.Ready(ctx); err != nil {
+	// Other nodes send keys as soon as this one has joined. Only clients have to
+	// wait for Ready: a node that is alone would confirm a write with one copy.
+	s := newStore(context.Background(), node, func(ctx context.Context, to swim.Member, entries []entry) ([]string, error) {
+		return call[[]string](ctx, tags.Get(to.Meta, "url")+"/accept", entries)
+	})
+	go http.Serve(listener, routes(s))
+	if err := node.Ready(context.Background()); err != nil {
 		return err
 	}
-	s := &server{database, node, ring.Follow(context.Background(), node, ring.Options{}), c}
-	web := &http.Server{Handler: s.routes()}
-	go web.Serve(listener)
-	fmt.Println("http://" + listener.Addr().String())
-	<-ctx.Done()
+	fmt.Println(url)
 
-	// Complete all writes before Leave: the others keep their copies when a node
-	// leaves. If that takes too long, end without Leave, like a crash.
-	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
-	defer cancel()
-	if err := web.Shutdown(ctx); err != nil {
-		return err
+	prepare := s.prepareRestart
+	if <-signals == syscall.SIGUSR1 {
+		prepare = s.retire
 	}
-	return node.Leave(ctx)
+	ctx, cancel := context.WithTimeout(context.Background(), stopTimeout)
+	defer cancel()
+	return errors.Join(prepare(ctx), node.Leave(context.Background()))
 }
 
-func (s *server) routes() http.Handler {
+func routes(s *store) http.Handler {
 	mux := http.NewServeMux()
-	mux.HandleFunc("GET /values/{key}", s.get)
-	mux.HandleFunc("PUT /values/{key}", s.put)
-	// For other nodes: the copy of this one, whatever its own ring says. Rings
-	// differ for a moment after a change, and nodes must not forward in a circle.
-	mux.HandleFunc("GET /copies/{key}", func(w http.ResponseWriter, r *http.Request) {
-		value, err := s.cache.get(r.Context(), r.PathValue("key"))
-		respond(w, value, err)
-	})
-	mux.HandleFunc("GET /copies", func(w http.ResponseWriter, _ *http.Request) { json.NewEncoder(w).Encode(s.cache.kept()) })
+	handle(mux, "/write", func(ctx context.Context, e entry) (bool, error) { return true, s.write(ctx, e) })
+	handle(mux, "/read", func(ctx context.Context, key string) (entry, error) { return read(ctx, s, key) })
+	handle(mux, "/accept", func(_ context.Context, entries []entry) ([]string, error) { return s.accept(entries), nil })
+	handle(mux, "/copy", func(_ context.Context, key string) (entry, error) { return s.get(key), nil })
+	handle(mux, "/entries", func(context.Context, bool) ([]entry, error) { return s.all(), nil })
 	return mux
 }
 
-// get returns the copy of this node, if it is an owner of the value, or that of an
-// owner that responds.
-func (s *server) get(w http.ResponseWriter, r *http.Request) {
-	key := r.PathValue("key")
-	owners := s.ring.Snapshot().Owners(key, copies)
-	if slices.ContainsFunc(owners, func(m swim.Member) bool { return m.Name == s.node.Local().Name }) {
-		value, err := s.cache.get(r.Context(), key)
-		respond(w, value, err)
-		return
-	}
-	for _, i := range rand.Perm(len(owners)) {
-		ctx, cancel := context.WithTimeout(r.Context(), peerTimeout)
-		value, err := request(ctx, http.MethodGet, "http://"+owners[i].Meta+"/copies/"+key, "")
-		cancel()
-		if err == nil {
-			respond(w, value, nil)
-			return
+// read returns the newest copy of a key, or the zero entry. An owner that has
+// just joined or returned may lack it, so read asks all owners and the next
+// member, which had the key before.
+func read(ctx context.Context, s *store, key string) (entry, error) {
+	newest, asked := entry{}, 0
+	for m := range s.ring.Snapshot().Preference(key) {
+		e, err := call[entry](ctx, tags.Get(m.Meta, "url")+"/copy", key)
+		if err != nil {
+			return entry{}, err
+		}
+		if e.newer(newest) {
+			newest = e
+		}
+		if asked++; asked > copies {
+			break
 		}
 	}
-	value, err := s.cache.read(r.Context(), key)
-	respond(w, value, err)
+	return newest, nil
 }
 
-// put writes a value to the database and tells all members, not only the
-// present owners: others may be owners by now, or have been before.
-func (s *server) put(w http.ResponseWriter, r *http.Request) {
-	key := r.PathValue("key")
-	value, err := io.ReadAll(http.MaxBytesReader(w, r.Body, 1<<20))
-	if err != nil {
-		respond(w, "", err)
-		return
-	}
-	// The database may write although the client is gone or the request has
-	// failed. So the others are told in any case.
-	ctx := context.WithoutCancel(r.Context())
-	_, err = request(ctx, http.MethodPut, s.database+"/values/"+key, string(value))
-	s.cache.drop(key)
-	if err := s.node.Broadcast(ctx, "changed", []byte(key)); err != nil {
-		log.Fatalf("%s: cannot tell the others of a change: %v", s.node.Local().Name, err) // they notice the crash
-	}
-	respond(w, "", err)
+// handle serves a function whose argument and result are JSON.
+func handle[In, Out any](mux *http.ServeMux, path string, f func(context.Context, In) (Out, error)) {
+	mux.HandleFunc("POST "+path, func(w http.ResponseWriter, r *http.Request) {
+		var in In
+		if err := json.NewDecoder(http.MaxBytesReader(w, r.Body, maxRequestBytes)).Decode(&in); err != nil {
+			http.Error(w, err.Error(), http.StatusBadRequest)
+		} else if out, err := f(r.Context(), in); err != nil {
+			http.Error(w, err.Error(), http.StatusServiceUnavailable)
+		} else {
+			_ = json.NewEncoder(w).Encode(out) // the caller sees the error
+		}
+	})
 }
 
-func respond(w http.ResponseWriter, value string, err error) {
+// call calls such a function.
+func call[Out, In any](ctx context.Context, url string, in In) (out Out, err error) {
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+	defer cancel()
+	body, err := json.Marshal(in)
 	if err != nil {
-		http.Error(w, err.Error(), http.StatusBadGateway)
-		return
+		return out, err
 	}
-	io.WriteString(w, value)
-}
-
-// request sends a request and returns the body of the response.
-func request(ctx context.Context, method, url, body string) (string, error) {
-	r, err := http.NewRequestWithContext(ctx, method, url, strings.NewReader(body))
+	request, err := http.NewRequestWithContext(ctx, http.MethodPost, url, bytes.NewReader(body))
 	if err != nil {
-		return "", err
+		return out, err
 	}
-	response, err := http.DefaultClient.Do(r)
+	response, err := http.DefaultClient.Do(request)
 	if err != nil {
-		return "", err
+		return out, err
 	}
 	defer response.Body.Close()
-	data, err := io.ReadAll(response.Body)
-	if err == nil && response.StatusCode != http.StatusOK {
-		err = fmt.Errorf("%s: %s", response.Status, data)
+	if body, err = io.ReadAll(response.Body); err != nil {
+		return out, err
 	}
-	return string(data), err
+	if response.StatusCode != http.StatusOK {
+		return out, fmt.Errorf("%s: %s", response.Status, bytes.TrimSpace(body))
+	}
+	err = json.Unmarshal(body, &out)
+	return out, err
 }

@@ -85,7 +85,6 @@ func TestPagesShowShortLayers(t *testing.T) {
 		{"layers.md", "customselector/selector.go", "swimtest.TestSelector("},
 		{"layers.md", "customdisseminator/fifo.go", "swimtest.TestDisseminator("},
 		{"layers.md", "customsealer/sealer.go", "swimtest.TestSealer("},
-		{"guide.md", "migration/registry.go", "swimtest.TestDelegate("},
 		{"guide.md", "customadmission/admission.go", "func TestVersions("},
 	} {
 		name := "examples/" + c.example

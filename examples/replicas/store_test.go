@@ -1,0 +1,174 @@
+//go:build unix
+
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"math/rand/v2"
+	"slices"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/swim-go/swim"
+	"github.com/swim-go/swim/internal/test/testenv"
+	"github.com/swim-go/swim/swimtest"
+)
+
+// stores is a cluster in virtual time, whose stores call each other directly.
+type stores struct {
+	*swimtest.Cluster
+	t      *testing.T
+	random *rand.Rand
+	live   []int // indexes of Nodes
+
+	mu        sync.Mutex
+	all       []*store // like Nodes
+	stops     []context.CancelFunc
+	sides     map[int]int // nodes on different sides do not reach each other
+	confirmed []entry
+}
+
+func (c *stores) start(name string) {
+	i := len(c.Nodes)
+	c.Start(func(_ int, cfg *swim.Config) {
+		if cfg.Logger = slog.New(slog.DiscardHandler); name != "" {
+			cfg.Name = name
+		}
+	})
+	ctx, stop := context.WithCancel(c.t.Context())
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.live, c.stops = append(c.live, i), append(c.stops, stop)
+	c.all = append(c.all, newStore(ctx, c.Nodes[i], func(_ context.Context, to swim.Member, entries []entry) ([]string, error) {
+		time.Sleep(5 * time.Millisecond)
+		defer time.Sleep(5 * time.Millisecond)
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		for _, j := range c.live {
+			if m := c.all[j].node.Local(); m.Name == to.Name && m.Epoch == to.Epoch && c.sides[i] == c.sides[j] && ctx.Err() == nil {
+				return c.all[j].accept(entries), nil
+			}
+		}
+		return nil, errors.New("no response")
+	}))
+}
+
+func (c *stores) kill(i int) {
+	c.mu.Lock()
+	c.live = slices.DeleteFunc(c.live, func(j int) bool { return j == i })
+	c.stops[i]()
+	c.mu.Unlock()
+	c.Kill(i)
+}
+
+func (c *stores) setSides(sides map[int]int) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.sides = sides
+}
+
+// write writes through random nodes for a time.
+func (c *stores) write(d time.Duration) {
+	for end := time.Now().Add(d); time.Now().Before(end); time.Sleep(300 * time.Millisecond) {
+		e := entry{Key: fmt.Sprint("key-", time.Now().UnixNano()), Version: 1}
+		if c.all[c.live[c.random.IntN(len(c.live))]].write(c.t.Context(), e) == nil {
+			c.confirmed = append(c.confirmed, e)
+		}
+	}
+}
+
+// fault does one thing to the cluster, with writes during it.
+func (c *stores) fault() string {
+	i := c.live[c.random.IntN(len(c.live))]
+	name, lasts := c.Nodes[i].Local().Name, time.Duration(c.random.Int64N(int64(2*options.Grace)))
+	switch c.random.IntN(6) {
+	case 0:
+		for range 2 {
+			c.start("")
+			c.write(time.Millisecond)
+		}
+		return "two joins"
+	case 1:
+		c.kill(i)
+		c.write(lasts)
+		c.start(name)
+		return fmt.Sprint("a kill of ", name, " for ", lasts)
+	case 2:
+		c.setSides(map[int]int{i: 1})
+		c.Pause(i)
+		c.write(lasts)
+		c.Resume(i)
+		c.setSides(nil)
+		return fmt.Sprint("a pause of ", name, " for ", lasts)
+	case 3:
+		a, b := c.live[:len(c.live)/2], c.live[len(c.live)/2:]
+		sides := make(map[int]int)
+		for _, j := range a {
+			sides[j] = 1
+		}
+		c.setSides(sides)
+		c.Partition(a, b)
+		c.write(lasts)
+		c.Network.Heal()
+		c.setSides(nil)
+		return fmt.Sprint("a partition for ", lasts)
+	case 4:
+		for _, i := range slices.Clone(c.live) { // without a wait for the keys of the new process
+			name := c.Nodes[i].Local().Name
+			c.stop(i, c.all[i].prepareRestart)
+			c.write(time.Millisecond)
+			c.start(name)
+		}
+		return "a rolling restart"
+	}
+	c.start("")
+	c.stop(i, c.all[i].retire)
+	return "the replacement of " + name
+}
+
+func (c *stores) stop(i int, prepare func(context.Context) error) {
+	ctx, cancel := context.WithTimeout(c.t.Context(), stopTimeout)
+	defer cancel()
+	if err := errors.Join(prepare(ctx), c.Nodes[i].Leave(ctx)); err != nil {
+		c.t.Fatal(err)
+	}
+	c.kill(i)
+}
+
+// misplaced returns a confirmed write that is not at exactly its two owners.
+func (c *stores) misplaced() string {
+	for _, e := range c.confirmed {
+		owners := c.all[c.live[0]].ring.Snapshot().Owners(e.Key, copies)
+		for _, i := range c.live {
+			s := c.all[i]
+			if has := s.get(e.Key) == e; len(owners) < copies || has != slices.ContainsFunc(owners, s.isLocal) {
+				return fmt.Sprintf("%s has %s: %v; the owners are %v", s.node.Local().Name, e.Key, has, owners)
+			}
+		}
+	}
+	return ""
+}
+
+func TestNoConfirmedWriteIsLost(t *testing.T) {
+	for range testenv.Seeds(10, 300) {
+		testenv.Virtual(t, func(t *testing.T) {
+			c := &stores{Cluster: swimtest.NewCluster(t, 0, nil), t: t, random: rand.New(rand.NewPCG(testenv.Seed(t), 0))}
+			for range 3 {
+				c.start("")
+			}
+			c.write(15 * time.Second)
+			for range 5 {
+				fault := c.fault()
+				c.AwaitMembers()
+				c.write(2 * time.Second)
+				if problem := c.misplaced(); problem != "" || len(c.confirmed) < 40 {
+					t.Fatalf("2 s after %s, with %d writes: %s", fault, len(c.confirmed), problem)
+				}
+			}
+		})
+	}
+}

@@ -31,6 +31,9 @@ type Move struct {
 // in its grace. On the ring of a node that has left, that node is the From of
 // all keys that it had.
 //
+// While all owners of a key are in their grace, [Snapshot.Owner] names another
+// member. That one is then the From, and has only what was written meanwhile.
+//
 // If after comes from [Ring.Changes], Diff also covers the snapshots that the
 // reader has skipped. A key can then move to one member from several others.
 //
@@ -196,6 +199,9 @@ func (d *difference) extend(r Range, at *[2]walk, yield func(Move) bool) bool {
 			d.moves = append(d.moves, move{r, d.source(at[0].at, int(to)), int(to)})
 		}
 	}
+	if from, to := d.before.standIn(d.had, at[0].at), d.after.standIn(d.has, at[1].at); from >= 0 && to >= 0 && d.canSend(from, to) {
+		d.moves = append(d.moves, move{r, from, to})
+	}
 	for _, o := range d.open {
 		i := slices.IndexFunc(d.moves, func(m move) bool { return m.from == o.from && m.to == o.to })
 		if i >= 0 {
@@ -220,11 +226,24 @@ func (d *difference) source(at cursor, to int) int {
 			return int(owner)
 		}
 	}
-	// If all owners were in their grace, Owner has sent writes to the next member.
-	if next := d.before.firstLive(at); next >= 0 && (next == d.leaver || d.now[next] >= 0 && d.now[next] != to) {
+	if next := d.before.standIn(d.had, at); next >= 0 && d.canSend(next, to) {
 		return next
 	}
 	return -1
+}
+
+// canSend reports whether a member of before still runs, and is not that of after.
+func (d *difference) canSend(from, to int) bool {
+	return from == d.leaver || d.now[from] >= 0 && d.now[from] != to
+}
+
+// standIn returns the position of the member that Owner names if all owners of a
+// point are in their grace, and otherwise -1.
+func (s *Snapshot) standIn(owners []uint32, at cursor) int {
+	if slices.ContainsFunc(owners, func(owner uint32) bool { return !isGone(s.members[owner]) }) {
+		return -1
+	}
+	return s.firstLive(at)
 }
 
 // flush yields the moves that reach the end of the last range.

@@ -79,19 +79,21 @@ func TestNodesAgreeOnTheGrace(t *testing.T) {
 		"is paused later": func(g *graceful, end func()) {
 			end()
 			time.Sleep(5 * time.Second)
-			for i := range g.Nodes {
-				g.Pause(i)
-			}
+			g.Pause(0)
 			time.Sleep(25 * time.Second)
-			for i := range g.Nodes {
-				g.Resume(i)
-			}
-			g.Start(g.configure)
+			g.Resume(0)
 		},
 		"is cut off": func(g *graceful, end func()) {
 			g.Partition([]int{0}, []int{1, 2, 3, 4})
 			end()
 			time.Sleep(30 * time.Second)
+			g.Network.Heal()
+		},
+		"has failed it long before": func(g *graceful, _ func()) { // the earlier verdict counts
+			g.Partition([]int{0, 2}, []int{1, 3, 4})
+			time.Sleep(25 * time.Second)
+			g.Kill(1)
+			time.Sleep(10 * time.Second)
 			g.Network.Heal()
 		},
 		"was cut off before": func(g *graceful, end func()) {
@@ -222,6 +224,23 @@ func TestAllOwnersAreGone(t *testing.T) {
 		}
 		if got := s.Owners("key", gone+1); len(got) > 0 {
 			t.Errorf("all %d owners are gone, and Owners returns %s", gone+1, names(got))
+		}
+	}
+}
+
+// Writes follow Owner while the owner is in its grace, also if another member
+// takes over from the first stand-in.
+func TestWritesOfAStandInMove(t *testing.T) {
+	members := cluster(4)
+	members[0].State = swim.Failed
+	before, after := New(members[:3], Options{}), New(members, Options{})
+	moves := slices.Collect(Diff(before, after, 1))
+	for i := range 500 {
+		key := fmt.Sprint("key-", i)
+		from, _ := before.Owner(key)
+		to, _ := after.Owner(key)
+		if moved := slices.ContainsFunc(moves, func(m Move) bool { return m.Contains(key) && m.From == from && m.To == to }); moved != (from != to) {
+			t.Fatalf("%s was at %s and is at %s; it moves: %v", key, from.Name, to.Name, moved)
 		}
 	}
 }

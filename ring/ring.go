@@ -36,8 +36,12 @@ type Options struct {
 	// one copy less. If it is back in time, no key changes its owners.
 	//
 	// The time counts from [swim.Peer.Gone], so nodes that start meanwhile
-	// have the same ring. [swim.Node.Dismiss] ends it early. Choose a time
-	// longer than a restart, and below half of [swim.Timing.ForgetAfter].
+	// have the same ring. After a pause or a partition, the ring calls
+	// [swim.Node.Join] with a member to learn that time.
+	// [swim.Node.Dismiss] ends a grace early.
+	//
+	// Choose a time longer than a restart, and below half of
+	// [swim.Timing.ForgetAfter].
 	// Default 0: a member that is gone loses its place at once.
 	Grace time.Duration
 }
@@ -93,6 +97,7 @@ func Follow(ctx context.Context, node *swim.Node, options Options) *Ring {
 			var e swim.Event
 			select {
 			case e, open = <-events:
+				places.note(e)
 				// One update has all changes until now, so most events
 				// change nothing: a node that joins a thousand others
 				// gets a thousand. A node that stops may not report its
@@ -101,6 +106,7 @@ func Follow(ctx context.Context, node *swim.Node, options Options) *Ring {
 					continue
 				}
 			case <-places.due:
+				places.compare(ctx, r.Snapshot())
 			}
 			r.update(places.read())
 		}

@@ -19,8 +19,9 @@ const (
 	// sweepInterval is the time between two hand-overs of all entries. They find
 	// copies that were lost in a change which this node has not seen.
 	sweepInterval = time.Minute
-	// maxBatch is the maximum number of entries in a request.
-	maxBatch = 500
+	// maxBatch is the maximum number of entries in a request, and maxEntryBytes
+	// the maximum size of a key with its value.
+	maxBatch, maxEntryBytes = 500, 4 << 10
 )
 
 // follow marks the keys of each move as pending. It does so whoever the From of
@@ -136,15 +137,13 @@ func (s *store) sendToOwners(ctx context.Context, snapshot *ring.Snapshot, entri
 	return receipts
 }
 
-// prepareRestart waits until the other owners have all entries of this node, and
-// no member is in its grace.
+// prepareRestart waits until each entry of this node has all its owners, and they
+// have confirmed it.
 func (s *store) prepareRestart(ctx context.Context) error {
-	isGone := func(m swim.Member) bool {
-		return (m.State == swim.Failed || m.State == swim.Left) && options.Weight(m) > 0
-	}
 	return retry(ctx, "another owner is missing, or lacks keys", func() bool {
-		snapshot := s.ring.Snapshot()
-		return !slices.ContainsFunc(snapshot.Members(), isGone) && s.handOver(ctx, s.all()) && s.ring.Snapshot() == snapshot
+		snapshot, entries := s.ring.Snapshot(), s.all()
+		lacksOwner := func(e entry) bool { return len(snapshot.Owners(e.Key, copies)) < copies }
+		return !slices.ContainsFunc(entries, lacksOwner) && s.handOver(ctx, entries) && s.ring.Snapshot() == snapshot
 	})
 }
 

@@ -24,8 +24,9 @@ const (
 	// requestTimeout is the time that a node or the client waits for a response.
 	requestTimeout = 2 * time.Second
 	// stopTimeout is longer than a grace, which a node may have to wait for.
-	stopTimeout     = time.Minute
-	maxRequestBytes = 16 << 20
+	stopTimeout = time.Minute
+	// maxRequestBytes has room for a batch, of which JSON may escape each byte.
+	maxRequestBytes = 7 * maxBatch * maxEntryBytes
 )
 
 // runNode runs a node until SIGTERM, which announces a restart, or SIGUSR1,

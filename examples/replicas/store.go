@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"maps"
 	"slices"
 	"sync"
@@ -68,6 +69,9 @@ func newStore(ctx context.Context, node *swim.Node, send func(context.Context, s
 // write returns nil when all live owners have the entry. After an error the
 // entry is still pending, so it may take effect later.
 func (s *store) write(ctx context.Context, e entry) error {
+	if size := len(e.Key) + len(e.Value); size > maxEntryBytes {
+		return fmt.Errorf("the key and the value have %d bytes; the maximum is %d", size, maxEntryBytes)
+	}
 	s.mu.Lock()
 	s.keep(e)
 	e = s.entries[e.Key]

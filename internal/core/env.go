@@ -36,9 +36,6 @@ type input struct {
 	// overtaken is the number of a later request of the sender, or 0; see rollback.go.
 	overtaken uint32
 	refusal   error // the reason for which an update of the sender about itself is not admitted
-	// The sender takes the first misdatedLen of these tombstones for much younger.
-	misdated    [maxMisdated]wire.Ref
-	misdatedLen int
 
 	// vetted is the update that vetSender has passed to Config.Admit, or nil,
 	// and verdict is the result.
@@ -49,14 +46,6 @@ type input struct {
 func newEnv(cfg Config, now time.Duration) env {
 	rng := rand.New(rand.NewPCG(cfg.Seed, cfg.Seed^0x9e3779b97f4a7c15))
 	return env{Params: cfg.Params, cfg: cfg, born: now, now: now, rng: rng, seq: rng.Uint32() % protocol.FirstWatchSeq}
-}
-
-// noteMisdated notes a tombstone for the response to the message in hand.
-func (e *env) noteMisdated(ref wire.Ref) {
-	if e.in.misdatedLen < maxMisdated {
-		e.in.misdated[e.in.misdatedLen] = ref
-		e.in.misdatedLen++
-	}
 }
 
 // advance begins an input at a time. A clock that runs backwards would extend

@@ -171,7 +171,7 @@ func (m *Machine) correctSender(from Path, msg *wire.Message) {
 	if m.OneWayGossip && msg.Kind == protocol.Gossip {
 		accused = false
 	}
-	if m.refutation.told.wrong || accused && !m.refutation.told.anything || m.in.misdatedLen > 0 {
+	if m.refutation.told.wrong || accused && !m.refutation.told.anything {
 		answer := m.out.newResponse(from, protocol.Gossip)
 		if m.addCorrections(answer, &msg.Sender); len(answer.Updates) == 0 {
 			m.out.retract()
@@ -183,19 +183,13 @@ func (m *Machine) correctSender(from Path, msg *wire.Message) {
 // the local member, if the message was wrong about it, and the sender, if this
 // node regards it as suspect or gone, so that it can refute that at once.
 // Otherwise a member that returns after a long pause would remain failed at all
-// nodes that no longer gossip its failure. It also adds the tombstones that the
-// sender has misdated.
+// nodes that no longer gossip its failure.
 func (m *Machine) addCorrections(answer *wire.Message, to *wire.Sender) {
 	if m.refutation.told.wrong {
 		m.out.addUpdate(answer, m.claim(wire.Self))
 	}
 	if ref, accused := m.accusationOf(to); accused {
 		m.out.addUpdate(answer, m.claim(ref))
-	}
-	for _, ref := range m.in.misdated[:m.in.misdatedLen] {
-		if m.table.known(ref) { // a later update may have taken its row
-			m.out.addUpdate(answer, m.claim(ref))
-		}
 	}
 }
 

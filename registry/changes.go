@@ -17,9 +17,10 @@ type Change struct {
 // followed by their changes, those of this node included. The channel is closed
 // when ctx ends or the node stops. Cancel ctx when you stop reading.
 //
-// A slow reader delays nothing: the changes of an entry are merged into one,
-// and those that were undone are not reported. Entries come one by one, also
-// those of one SetAll. To see all or none of them, read [Registry.All].
+// A slow reader delays nothing. Behind the change that the channel offers next,
+// the changes of an entry are merged, and those that were undone are dropped.
+// Entries come one by one, also those of one SetAll. To see all or none of
+// them, read [Registry.All].
 func (r *Registry) Changes(ctx context.Context, prefix string) <-chan Change {
 	rd := &reader{prefix: prefix, unread: make(map[Entry]*list.Element), wake: make(chan struct{}, 1)}
 	r.mu.Lock()

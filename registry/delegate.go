@@ -16,6 +16,13 @@ func (d delegate) NotifyStart(n *swim.Node) {
 
 func (d delegate) NotifyEvent(e swim.Event) {
 	d.r.observe(e.Member.Name)
+	if e.Kind == swim.EventDeclaredFailed { // owners that had forgotten this node report no gap
+		d.r.mu.Lock()
+		for _, c := range d.r.replicas {
+			d.r.advance(c, unknownBatch)
+		}
+		d.r.mu.Unlock()
+	}
 	d.r.next.NotifyEvent(e)
 }
 

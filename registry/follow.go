@@ -52,10 +52,13 @@ func (r *Registry) observe(name string) {
 	r.observer.Lock()
 	defer r.observer.Unlock()
 	m, known := r.node.Member(name)
-	wanted := known && (m.State == swim.Alive || m.State == swim.Suspect) && name != r.own.owner &&
-		(r.options.Owners == nil || r.options.Owners(m))
+	live := known && (m.State == swim.Alive || m.State == swim.Suspect)
+	wanted := live && name != r.own.owner && (r.options.Owners == nil || r.options.Owners(m))
 	r.mu.Lock()
 	defer r.mu.Unlock()
+	if !live {
+		delete(r.requests, name)
+	}
 	if c := r.replicas[name]; c != nil && (!wanted || c.epoch != m.Epoch) {
 		r.endFetch(c)
 		r.replace(&c.table, 0, nil)
@@ -94,7 +97,7 @@ func (r *Registry) advance(c *replica, b batch) {
 		c.version = b.last
 		r.evict()
 	case f.asked:
-		if r.held+b.size+entryOverhead > maxHeldBytes {
+		if r.held+b.size+entryOverhead > min(maxHeldBytes, r.options.Bytes) {
 			r.held -= f.heldBytes
 			f.held, f.heldBytes, b = nil, 0, unknownBatch
 		}
@@ -182,7 +185,8 @@ func (r *Registry) receivePage(owner string, p page) bool {
 	case p.version == so.version && p.offset == uint64(len(so.data)):
 		so.data = append(so.data, p.data...)
 	default:
-		return true // it is part of an earlier response
+		r.restart(f) // two responses have crossed
+		return true
 	}
 	whole := f.response
 	valid := p.version > c.version && uint64(len(whole.data)) <= whole.size
@@ -195,9 +199,16 @@ func (r *Registry) receivePage(owner string, p page) bool {
 		}
 	}
 	if !valid {
-		r.expect(f, page{})
+		r.restart(f)
 	}
 	return valid
+}
+
+// restart drops the pages of a fetch. An owner delivers its table once for each
+// id, so the next request has another one.
+func (r *Registry) restart(f *fetch) {
+	r.expect(f, page{})
+	f.id++
 }
 
 // expect sets the first page of a response, and reserves memory for the others.
@@ -243,8 +254,8 @@ func (r *Registry) discard(c *replica, size int) {
 	if r.replace(&c.table, 0, nil); c.fetch == nil {
 		r.beginFetch(c)
 	}
-	r.expect(c.fetch, page{})
-	r.report(c, c.fetch, fmt.Errorf("its %d bytes do not fit; raise Options.Bytes, which is %d", size, r.options.Bytes))
+	r.restart(c.fetch)
+	r.report(c, c.fetch, fmt.Errorf("its %d bytes do not fit beside %d others; raise Options.Bytes, which is %d", size, r.bytes+r.reserved, r.options.Bytes))
 }
 
 // report notes why a copy is behind, and logs that once for each fetch.

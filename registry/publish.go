@@ -12,8 +12,8 @@ import (
 )
 
 // After a batch, an owner pauses for pausePerWriter for each owner that has
-// sent one within writerFor. So the cluster sends at most 500 batches a second,
-// however many members write.
+// sent one within writerFor. So owners that copy each other send at most 500
+// batches a second, however many they are.
 const (
 	pausePerWriter = 2 * time.Millisecond
 	minPause       = 20 * time.Millisecond
@@ -27,7 +27,7 @@ type publisher struct {
 	unsent  map[string]struct{} // the keys that have changed since; nil if they are too many
 	written chan struct{}       // signals a change
 
-	requests map[string]*response // waiting or being served, by reader
+	requests map[string]*response // the last one of each reader
 	serving  int                  // the size of the tables that are being sent
 	asked    chan struct{}        // signals a request, or the end of a response
 }
@@ -121,15 +121,15 @@ func receive[T any](ctx context.Context, c <-chan T) bool {
 	}
 }
 
-// receiveRequest queues a request. A reader has one at a time, and repeats it
-// until it has the whole response.
+// receiveRequest queues a request. A reader repeats its request until it has read
+// the response, which may wait for a callback there.
 func (r *Registry) receiveRequest(reader string, q request) {
 	old := r.requests[reader]
-	serving := old != nil && old.cancel != nil
-	if q.epoch != r.node.Local().Epoch || serving && old.id == q.id {
+	served := old != nil && old.cancel != nil
+	if q.epoch != r.node.Local().Epoch || served && old.id == q.id {
 		return
 	}
-	if serving {
+	if served {
 		old.cancel()
 	}
 	r.requests[reader] = &response{request: q}
@@ -137,11 +137,11 @@ func (r *Registry) receiveRequest(reader string, q request) {
 }
 
 // serveRequests responds to all waiting requests with one version of the table.
-// They wait while the versions that are being sent take Options.Bytes.
+// They wait while the versions that are being sent exceed Options.Bytes.
 func (r *Registry) serveRequests() {
 	for receive(r.running, r.asked) {
 		r.mu.Lock()
-		if r.serving+r.own.bytes <= r.options.Bytes {
+		if r.serving <= r.options.Bytes {
 			r.serveWaiting()
 		}
 		r.mu.Unlock()
@@ -149,46 +149,52 @@ func (r *Registry) serveRequests() {
 }
 
 func (r *Registry) serveWaiting() {
-	var data []byte
+	var entries []edit
 	var responses sync.WaitGroup
-	size := 0
+	encode := sync.OnceValue(func() []byte { // without the lock
+		slices.SortFunc(entries, byKey)
+		return appendEdits(nil, entries)
+	})
 	for reader, q := range r.requests {
 		if q.cancel != nil {
 			continue
 		}
 		p := page{id: q.id, version: r.own.version, size: uint64(r.own.bytes)}
-		if q.version != p.version && p.size <= q.room {
-			if data == nil {
-				data, size = appendEdits(nil, r.own.list()), r.own.bytes
-			}
-			p.data, p.last = data, true
+		if p.last = q.version != p.version && p.size <= q.room; p.last && entries == nil {
+			entries = r.own.list()
+			defer r.charge(r.own.bytes, &responses)
 		}
 		ctx, cancel := context.WithCancel(r.running)
 		q.cancel = cancel
 		responses.Go(func() {
 			defer cancel()
-			r.sendPages(ctx, reader, p)
+			if p.last {
+				p.data = encode()
+			}
+			delivered := r.sendPages(ctx, reader, p) == nil && p.last
 			r.mu.Lock()
 			defer r.mu.Unlock()
-			if r.requests[reader] == q {
+			if !delivered && r.requests[reader] == q { // so a repetition is served
 				delete(r.requests, reader)
 			}
 		})
 	}
-	if r.serving += size; size > 0 {
-		go func() {
-			responses.Wait()
-			r.mu.Lock()
-			defer r.mu.Unlock()
-			r.serving -= size
-			signal(r.asked)
-		}()
-	}
 }
 
-// sendPages sends a response in pages. It stops at an error, since the reader
-// repeats its request.
-func (r *Registry) sendPages(ctx context.Context, reader string, rest page) {
+// charge counts a version of the table as being sent, until its responses end.
+func (r *Registry) charge(size int, responses *sync.WaitGroup) {
+	r.serving += size
+	go func() {
+		responses.Wait()
+		r.mu.Lock()
+		defer r.mu.Unlock()
+		r.serving -= size
+		signal(r.asked)
+	}()
+}
+
+// sendPages sends a response in pages that fit Limits.PayloadBytes.
+func (r *Registry) sendPages(ctx context.Context, reader string, rest page) error {
 	for limit := maxPageBytes; ; {
 		p := rest
 		p.data, p.last = rest.data[:min(limit, len(rest.data))], rest.last && len(rest.data) <= limit
@@ -198,17 +204,16 @@ func (r *Registry) sendPages(ctx context.Context, reader string, rest page) {
 			continue
 		}
 		if rest.data, rest.offset = rest.data[len(p.data):], rest.offset+uint64(len(p.data)); err != nil || len(rest.data) == 0 {
-			return
+			return err
 		}
 	}
 }
 
-// list returns the entries of a table, sorted by key.
+// list returns the entries of a table, in any order.
 func (t *table) list() []edit {
 	entries := make([]edit, 0, len(t.entries))
 	for key, value := range t.entries {
 		entries = append(entries, edit{key: key, value: value})
 	}
-	slices.SortFunc(entries, byKey)
 	return entries
 }

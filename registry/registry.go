@@ -105,8 +105,8 @@ func (r *Registry) Delegate() swim.Delegate { return nest.Delegate(delegate{r}, 
 // then, the Owner of the entry is "".
 //
 // Set returns a [swim.SizeError] if the key or the value is too long, or if this
-// node's table would exceed Options.Bytes. After the node has stopped, it
-// returns the error of [swim.Node.Err].
+// node's table would exceed Options.Bytes. After the node has left or stopped, it
+// returns [swim.ErrClosed].
 func (r *Registry) Set(key, value string) error { return r.write([]edit{{key: key, value: value}}) }
 
 // SetAll is [Registry.Set] for several entries, and keeps the others. After an
@@ -134,8 +134,8 @@ func (r *Registry) Delete(keys ...string) {
 func (r *Registry) write(edits []edit) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.node != nil && r.node.Err() != nil {
-		return r.node.Err()
+	if r.node != nil && (r.node.Err() != nil || r.node.Local().State == swim.Left) {
+		return swim.ErrClosed
 	}
 	bytes := r.own.bytes
 	for _, e := range edits {

@@ -372,6 +372,34 @@ func TestUnchangedTableIsNotSent(t *testing.T) {
 	})
 }
 
+// The requests of a reader whose callbacks block cause no second table.
+func TestTableIsSentOnce(t *testing.T) {
+	testenv.Virtual(t, func(t *testing.T) {
+		c := newCluster(t, 1, func(_ int, cfg *swim.Config, _ *Options) { cfg.Compression = swim.CompressNone })
+		c.fill(0, 10, 20_000, "a")
+		time.Sleep(time.Minute) // until the broadcast is forgotten
+		c.Start(c.configure(func(_ int, cfg *swim.Config, _ *Options) {
+			cfg.Delegate = swim.DelegateFuncs{Event: func(swim.Event) { time.Sleep(time.Minute) }}
+		}))
+		c.wantCopy(3*time.Minute, 0, 1)
+		if sent := c.Nodes[0].Stats().StreamBytesOut; sent > 300_000 {
+			t.Errorf("%d bytes for a table of 200,000", sent)
+		}
+	})
+}
+
+func TestReaderThatWasForgottenCatchesUp(t *testing.T) {
+	testenv.Virtual(t, func(t *testing.T) {
+		c := newCluster(t, 3, func(_ int, cfg *swim.Config, _ *Options) { cfg.Timing.ForgetAfter = time.Minute })
+		c.Pause(1)
+		time.Sleep(30 * time.Second)
+		c.r[0].Set("key", "value")
+		time.Sleep(3 * time.Minute)
+		c.Resume(1)
+		c.wantCopy(30*time.Second, 0, 1)
+	})
+}
+
 func TestBadPayloadsAreDroppedAndCounted(t *testing.T) {
 	testenv.Virtual(t, func(t *testing.T) {
 		var passed atomic.Int64

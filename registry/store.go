@@ -85,12 +85,16 @@ func (s *store) index(t *table, e edit) {
 	}
 }
 
-// replace gives a table the entries of a version. They are sorted by key.
+// replace gives a table the entries of a version. Unless the table is empty, they
+// are sorted by key.
 func (s *store) replace(t *table, version uint64, entries []edit) {
 	for key := range t.entries {
 		if _, stays := slices.BinarySearchFunc(entries, edit{key: key}, byKey); !stays {
 			s.apply(t, edit{key: key, removed: true})
 		}
+	}
+	if t.entries == nil && len(entries) > 0 {
+		t.entries = make(map[string]string, len(entries))
 	}
 	for _, e := range entries {
 		s.apply(t, e)

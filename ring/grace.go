@@ -24,10 +24,10 @@ const (
 
 // places finds the members that have a place on the ring of a node.
 type places struct {
-	node  *swim.Node
-	grace time.Duration
-	left  time.Time        // when the node was first seen to have left
-	due   <-chan time.Time // receives when the result of read may have changed
+	node    *swim.Node
+	options *Options
+	left    time.Time        // when the node was first seen to have left
+	due     <-chan time.Time // receives when the result of read may have changed
 
 	back     time.Time   // when the node last returned from a pause or a partition
 	news     time.Time   // of the last event that compare has not covered, or zero
@@ -67,7 +67,7 @@ func (p *places) compare(ctx context.Context, s *Snapshot) {
 
 // read returns the live members and those in their grace, sorted by name.
 func (p *places) read() []swim.Member {
-	if p.grace <= 0 {
+	if p.options.Grace <= 0 {
 		return p.node.Members()
 	}
 	members, wait := p.node.Members(swim.Alive, swim.Suspect, swim.Failed, swim.Left), reviewInterval
@@ -93,8 +93,8 @@ func (p *places) unexpired() (members []swim.Member, wait time.Duration) {
 	for _, peer := range slices.Insert(peers, at, swim.Peer{Member: local, Gone: p.left}) {
 		if isGone(peer.Member) {
 			dismissed := peer.State == swim.Left && peer.By != ""
-			rest := time.Until(peer.Gone.Add(p.grace))
-			if dismissed || rest <= 0 {
+			rest := time.Until(peer.Gone.Add(p.options.Grace))
+			if dismissed || rest <= 0 || p.options.weight(peer.Member) == 0 {
 				continue
 			}
 			wait = min(wait, rest)

@@ -204,10 +204,12 @@ func TestGraceKeepsTheWeight(t *testing.T) {
 		c := swimtest.NewCluster(t, 3, func(i int, cfg *swim.Config) { cfg.Meta = "www"[:i+1] })
 		options := Options{Grace: grace, Weight: func(m swim.Member) int { return len(m.Meta) }}
 		want := New(c.Nodes[0].Members(), options).Share("node-2")
+		c.Start(nil).Leave(t.Context()) // its weight is 0, so it has no grace
 		c.Kill(2)
 		c.AwaitMembers()
-		if got := Follow(t.Context(), c.Start(nil), options).Snapshot().Share("node-2"); got != want || want < 0.4 {
-			t.Errorf("node-2 has a share of %.3f, and had %.3f", got, want)
+		s := Follow(t.Context(), c.Start(nil), options).Snapshot()
+		if got := s.Share("node-2"); got != want || want < 0.4 || names(s.Members()) != "node-0 node-1 node-2 node-4" {
+			t.Errorf("node-2 has a share of %.3f, and had %.3f; the ring has %s", got, want, names(s.Members()))
 		}
 	})
 }

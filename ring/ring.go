@@ -38,7 +38,7 @@ type Options struct {
 	// The time counts from [swim.Peer.Gone], so nodes that start meanwhile
 	// have the same ring. After a pause or a partition, the ring calls
 	// [swim.Node.Join] with a member to learn that time.
-	// [swim.Node.Dismiss] ends a grace early.
+	// [swim.Node.Dismiss] ends a grace early, and a member of weight 0 has none.
 	//
 	// Choose a time longer than a restart, and below half of
 	// [swim.Timing.ForgetAfter].
@@ -89,7 +89,7 @@ type link struct {
 func Follow(ctx context.Context, node *swim.Node, options Options) *Ring {
 	r := newRing(node.Local().Name, options)
 	events := node.Events(ctx) // before the members are read, so that no change is missed between the two
-	places := places{node: node, grace: options.Grace}
+	places := places{node: node, options: &r.options}
 	r.update(places.read())
 	go func() {
 		defer close(r.done)

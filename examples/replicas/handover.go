@@ -5,6 +5,7 @@ package main
 import (
 	"context"
 	"fmt"
+	"math"
 	"slices"
 	"sync"
 	"time"
@@ -29,7 +30,7 @@ const (
 func (s *store) follow(ctx context.Context) {
 	changes := s.ring.Changes(ctx)
 	before := s.ring.Snapshot()
-	s.markMoved([]ring.Range{everything}) // those from before the first snapshot
+	s.markMoved([]ring.Range{everything}) // for entries accepted before the first snapshot
 	for after := range changes {
 		var moved []ring.Range
 		for move := range ring.Diff(before, after, copies) {
@@ -40,7 +41,7 @@ func (s *store) follow(ctx context.Context) {
 	}
 }
 
-var everything = ring.Range{First: 0, Last: 1<<64 - 1}
+var everything = ring.Range{First: 0, Last: math.MaxUint64}
 
 // markMoved marks the keys in some ranges as pending, and those that this node
 // does not own.

@@ -27,8 +27,8 @@ type fetch struct {
 	id      uint64
 	done    <-chan struct{}
 	cancel  context.CancelFunc
-	asked   bool  // a response may be older than the next batch
-	problem error // why it has not ended
+	asked   time.Time // of the first request, or zero
+	problem error     // why it has not ended
 	logged  bool
 
 	held      []batch
@@ -96,7 +96,7 @@ func (r *Registry) advance(c *replica, b batch) {
 		}
 		c.version = b.last
 		r.evict()
-	case f.asked:
+	case !f.asked.IsZero(): // otherwise the response will be newer
 		if r.held+b.size+entryOverhead > min(maxHeldBytes, r.options.Bytes) {
 			r.held -= f.heldBytes
 			f.held, f.heldBytes, b = nil, 0, unknownBatch
@@ -128,6 +128,7 @@ func (r *Registry) endFetch(c *replica) []batch {
 
 // finishFetch ends a fetch that has succeeded.
 func (r *Registry) finishFetch(c *replica) {
+	r.fetchTime += (min(time.Since(c.fetch.asked), lastRetry) - r.fetchTime) / 8
 	for _, b := range r.endFetch(c) {
 		r.advance(c, b)
 	}
@@ -143,11 +144,15 @@ func (r *Registry) request(ctx context.Context, c *replica, f *fetch) {
 	}
 	free := sync.OnceFunc(func() { <-r.slots })
 	defer free()
-	defer time.AfterFunc(firstRetry, free).Stop()
-	for wait := firstRetry; ; wait = min(2*wait, lastRetry) {
+	r.mu.Lock()
+	wait := r.patience()
+	f.asked = time.Now()
+	r.mu.Unlock()
+	defer time.AfterFunc(wait, free).Stop()
+	for ; ; wait = min(2*wait, lastRetry) {
 		r.mu.Lock()
 		q := request{f.id, c.epoch, c.version, uint64(r.room(c))}
-		if f.asked = true; wait == lastRetry {
+		if time.Since(f.asked) >= lastRetry-firstRetry {
 			r.report(c, f, f.problem)
 		}
 		r.mu.Unlock()
@@ -164,6 +169,10 @@ func (r *Registry) request(ctx context.Context, c *replica, f *fetch) {
 		}
 	}
 }
+
+// patience returns the time until the first retry of a fetch. It grows when
+// fetches are slow, or overloaded nodes would begin more and more of them.
+func (r *Registry) patience() time.Duration { return min(max(4*r.fetchTime, firstRetry), lastRetry) }
 
 // receivePage adds a page to its fetch, and reports whether it is valid.
 func (r *Registry) receivePage(owner string, p page) bool {

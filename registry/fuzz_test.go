@@ -4,6 +4,7 @@ import (
 	"log/slog"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/swim-go/swim"
 	"github.com/swim-go/swim/transport"
@@ -33,7 +34,7 @@ func FuzzPayloads(f *testing.F) {
 		r, owner := New(nil, Options{Bytes: 1000}), swim.Member{Name: "owner"}
 		r.stop() // so that no request is sent
 		r.node = node
-		c := &replica{table: table{owner: owner.Name}, fetch: &fetch{cancel: func() {}, asked: true}}
+		c := &replica{table: table{owner: owner.Name}, fetch: &fetch{cancel: func() {}, asked: time.Now()}}
 		r.replicas[owner.Name], r.slots = c, nil
 		r.receiveBatch(owner, broadcast)
 		r.receiveMessage(owner, first)

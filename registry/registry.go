@@ -25,6 +25,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"time"
 
 	"github.com/swim-go/swim"
 	"github.com/swim-go/swim/internal/nest"
@@ -76,6 +77,7 @@ type Registry struct {
 	publisher
 	replicas         map[string]*replica // by owner
 	held, reserved   int                 // the sums for all fetches
+	fetchTime        time.Duration       // the smoothed duration of a fetch
 	fetches, dropped uint64
 }
 

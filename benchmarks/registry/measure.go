@@ -30,7 +30,7 @@ func sentBytes(m *member) uint64 {
 // failures counts the members that m has reported as failed. All of them run.
 func failures(m *member) uint64 { return m.node.Stats().Changes[swim.EventFailed] }
 
-// changes measures the time from a Set until the last member has the entry.
+// changes measures the time from a Set until each member has the entry.
 // Each Set has a new key, so that a later one cannot hide it.
 func changes(b *bench, nodes int, listen peer.Listen, add adder) error {
 	c := newCluster(nodes, 100, registry.Options{})
@@ -72,12 +72,14 @@ func changes(b *bench, nodes int, listen peer.Listen, add adder) error {
 		return err
 	}
 	took := make([]time.Duration, len(set))
+	var each []time.Duration
 	for _, times := range seen {
 		for i, at := range times {
-			took[i] = max(took[i], at.Sub(set[i]))
+			took[i], each = max(took[i], at.Sub(set[i])), append(each, at.Sub(set[i]))
 		}
 	}
 	add("changes", float64(len(set)-1)/set[len(set)-1].Sub(set[0]).Seconds(), "/s", "1000")
+	add("visible on a member, 99 %", report.Quantile(each, 0.99).Seconds(), "s", "0.6")
 	add("visible on all members, median", report.Quantile(took, 0.5).Seconds(), "s", "")
 	add("visible on all members, 99 %", report.Quantile(took, 0.99).Seconds(), "s", "0.6")
 	add("visible on all members, worst", slices.Max(took).Seconds(), "s", "")

@@ -282,12 +282,35 @@ func TestLargestCopyIsDropped(t *testing.T) {
 		c.r[1].Delete("key-0", "key-1")
 		c.wantCopy(lastRetry+time.Second, 1, 0)
 		c.Kill(2)
-		c.Start(c.configure(func(_ int, cfg *swim.Config, _ *Options) { cfg.Name = "late" }))
-		c.Partition([]int{0}, []int{3})
-		c.fill(3, 4, 1000, "c") // it comes by a fetch, and is smaller than that of node-1
-		time.Sleep(time.Minute)
-		c.Network.Heal()
-		c.wantCopy(time.Minute, 3, 0)
+		c.Start(func(i int, cfg *swim.Config) { // its table comes by a fetch, and is smaller than that of node-1
+			c.configure(nil)(i, cfg)
+			c.fill(i, 4, 1000, "c")
+		})
+		c.wantCopy(5*time.Second, 3, 0)
+	})
+}
+
+// The room is gone when the response is read. Meanwhile the owner keeps writing.
+func TestRefusedTableIsFetchedAgain(t *testing.T) {
+	testenv.Virtual(t, func(t *testing.T) {
+		c := newCluster(t, 1, nil)
+		c.fill(0, 4, 1000, "a")
+		c.Start(c.configure(func(_ int, cfg *swim.Config, o *Options) {
+			cfg.Delegate, o.Bytes = swim.DelegateFuncs{Event: func(swim.Event) { time.Sleep(time.Second) }}, 10_000
+		}))
+		time.Sleep(500 * time.Millisecond)
+		c.fill(1, 8, 1000, "b")
+		for i := range 100 {
+			c.fill(0, 1, 1000, fmt.Sprint(i%10))
+			time.Sleep(100 * time.Millisecond)
+		}
+		c.r[1].mu.Lock()
+		if held := c.r[1].held; held > 10_000 {
+			t.Errorf("%d bytes of batches are held", held)
+		}
+		c.r[1].mu.Unlock()
+		c.r[1].Delete("key-0", "key-1", "key-2", "key-3")
+		c.wantCopy(lastRetry+time.Second, 0, 1)
 	})
 }
 
@@ -327,15 +350,36 @@ func TestSilentOwnersDelayNoOther(t *testing.T) {
 	testenv.Slow(t)
 	testenv.Virtual(t, func(t *testing.T) {
 		c := newCluster(t, 1, nil)
-		c.r[0].Set("key", "value")
-		for i := range 2 * maxFetches {
+		for range 2 * maxFetches {
 			c.r = append(c.r, nil)
 			c.Start(func(_ int, cfg *swim.Config) {
-				cfg.Name, cfg.Delegate = fmt.Sprint("mute-", i), swim.DelegateFuncs{Message: func(swim.Member, []byte) {}}
+				cfg.Delegate = swim.DelegateFuncs{Message: func(swim.Member, []byte) {}}
 			})
 		}
-		c.Start(c.configure(nil))
-		c.wantCopy(3*time.Second, 0, len(c.r)-1)
+		owner := len(c.r)
+		c.Start(func(i int, cfg *swim.Config) {
+			c.configure(nil)(i, cfg)
+			c.fill(i, 1, 1, "a")
+		})
+		c.wantCopy(4*time.Second, owner, 0)
+	})
+}
+
+// If all owners are slow, a node soon stops beginning more fetches than end.
+func TestSlowFetchesKeepTheirSlots(t *testing.T) {
+	testenv.Slow(t)
+	testenv.Virtual(t, func(t *testing.T) {
+		c := newCluster(t, 4, nil)
+		c.Network.SetFaults(transport.Faults{MinDelay: 200 * time.Millisecond, MaxDelay: 200 * time.Millisecond})
+		for range 10 {
+			c.r[0].Delegate().NotifyEvent(swim.Event{Kind: swim.EventDeclaredFailed})
+			time.Sleep(time.Second)
+		}
+		c.r[0].mu.Lock()
+		defer c.r[0].mu.Unlock()
+		if got := c.r[0].patience(); got < 4*time.Second || got > 5*time.Second {
+			t.Errorf("fetches take 1.2 s, and are repeated after %v", got)
+		}
 	})
 }
 

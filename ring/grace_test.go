@@ -140,6 +140,19 @@ func TestGraceInAPair(t *testing.T) {
 	}
 }
 
+// The verdict of a survivor is its own. It still reaches a node that joins.
+func TestSurvivorTellsOfTheGrace(t *testing.T) {
+	testenv.Virtual(t, func(t *testing.T) {
+		c := swimtest.NewCluster(t, 2, func(_ int, cfg *swim.Config) { cfg.Logger = slog.New(slog.DiscardHandler) })
+		c.Kill(1)
+		time.Sleep(10 * time.Second)
+		r := Follow(t.Context(), c.Start(nil), Options{Grace: grace})
+		if time.Sleep(5 * time.Second); names(r.Snapshot().Members()) != "node-0 node-1 node-2" {
+			t.Errorf("the ring has %s", names(r.Snapshot().Members()))
+		}
+	})
+}
+
 // Only the restarted member gets keys, and those are its own.
 func TestRollingRestartChangesNoOwner(t *testing.T) {
 	testenv.Virtual(t, func(t *testing.T) {

@@ -172,3 +172,26 @@ func TestNoConfirmedWriteIsLost(t *testing.T) {
 		})
 	}
 }
+
+func TestRestartWaitsForTheOtherOwner(t *testing.T) {
+	testenv.Virtual(t, func(t *testing.T) {
+		c := &stores{Cluster: swimtest.NewCluster(t, 0, nil), t: t, random: rand.New(rand.NewPCG(1, 0))}
+		for range 2 {
+			c.start("")
+		}
+		c.write(3 * time.Second)
+		c.kill(1)
+		prepare := func() error {
+			ctx, cancel := context.WithTimeout(t.Context(), 2*options.Grace)
+			defer cancel()
+			return c.all[0].prepareRestart(ctx)
+		}
+		if prepare() == nil {
+			t.Fatal("the node with the only copies may restart")
+		}
+		c.start("node-1")
+		if err := prepare(); err != nil || c.misplaced() != "" {
+			t.Errorf("after the return of the other owner: %v; %s", err, c.misplaced())
+		}
+	})
+}

@@ -145,11 +145,10 @@ func (r *Registry) request(ctx context.Context, c *replica, f *fetch) {
 	free := sync.OnceFunc(func() { <-r.slots })
 	defer free()
 	r.mu.Lock()
-	wait := r.patience()
+	defer time.AfterFunc(r.patience(), free).Stop()
 	f.asked = time.Now()
 	r.mu.Unlock()
-	defer time.AfterFunc(wait, free).Stop()
-	for ; ; wait = min(2*wait, lastRetry) {
+	for wait := firstRetry; ; wait = min(2*wait, lastRetry) {
 		r.mu.Lock()
 		q := request{f.id, c.epoch, c.version, uint64(r.room(c))}
 		if time.Since(f.asked) >= lastRetry-firstRetry {
@@ -170,7 +169,7 @@ func (r *Registry) request(ctx context.Context, c *replica, f *fetch) {
 	}
 }
 
-// patience returns the time until the first retry of a fetch. It grows when
+// patience returns the time for which a fetch keeps its slot. It grows when
 // fetches are slow, or overloaded nodes would begin more and more of them.
 func (r *Registry) patience() time.Duration { return min(max(4*r.fetchTime, firstRetry), lastRetry) }
 

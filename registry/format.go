@@ -34,9 +34,10 @@ const (
 	// maxHeldBytes is the maximum size of the batches that wait for all fetches.
 	maxHeldBytes = 16 << 20
 	// maxFetches is the number of fetches that may begin at once. Each frees its
-	// slot at its first retry, so that silent owners do not block the others.
+	// slot after a while, so that silent owners do not block the others.
 	maxFetches = 8
-	// The time until a request is repeated is between these two; see patience.
+	// A request is repeated after firstRetry, and that time doubles up to
+	// lastRetry.
 	firstRetry, lastRetry = time.Second, 16 * time.Second
 	// maxNamed is the maximum number of owners that an error names.
 	maxNamed = 16

@@ -378,7 +378,23 @@ func TestSlowFetchesKeepTheirSlots(t *testing.T) {
 		c.r[0].mu.Lock()
 		defer c.r[0].mu.Unlock()
 		if got := c.r[0].patience(); got < 4*time.Second || got > 5*time.Second {
-			t.Errorf("fetches take 1.2 s, and are repeated after %v", got)
+			t.Errorf("fetches take 1.2 s, and keep their slots for %v", got)
+		}
+	})
+}
+
+// A fetch may fail while two members return to each other. That must not make the
+// next return slower.
+func TestEntriesReturnAfterEachPartition(t *testing.T) {
+	testenv.Virtual(t, func(t *testing.T) {
+		c := newCluster(t, 5, func(_ int, cfg *swim.Config, _ *Options) { cfg.Timing.ReturnDelay = -1 })
+		for i := range testenv.Rounds(4, 50) {
+			c.Partition([]int{0, 1}, []int{2, 3, 4})
+			time.Sleep(20 * time.Second)
+			c.fill(4, 1, 1, fmt.Sprint(i))
+			c.Network.Heal()
+			c.AwaitMembers()
+			c.wantCopy(3*time.Second, 4, 0)
 		}
 	})
 }

@@ -471,7 +471,8 @@ func TestBadPayloadsAreDroppedAndCounted(t *testing.T) {
 		})
 		c.r[0].Set("key", "value")
 		batches := [][]byte{
-			nil, {9, 1, 2},
+			nil,
+			{9, 1, 2},
 			batch{first: 2, last: 1}.encode(),
 			batch{first: 1, last: 2, edits: []edit{{key: "b"}, {key: "a"}}}.encode(),
 			batch{first: 1, last: 2, edits: []edit{{key: strings.Repeat("k", maxKeyBytes+1)}}}.encode(),

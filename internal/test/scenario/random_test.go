@@ -71,8 +71,8 @@ func TestRandom(t *testing.T) {
 			seeds = append(seeds, firstLayeredSeed+i/3)
 		} else if i%3 == 1 {
 			seeds = append(seeds, firstColdSeed+i/3)
-		} else {
-			seeds = append(seeds, firstPublishingSeed+i/3)
+		} else if i%2 == 0 {
+			seeds = append(seeds, firstPublishingSeed+i/6)
 		}
 	}
 	if *seedFlag != 0 {

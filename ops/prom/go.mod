@@ -4,7 +4,7 @@ go 1.26.0
 
 require (
 	github.com/prometheus/client_golang v1.25.0
-	github.com/swim-go/swim v0.0.0-20261229112400-2f1dbd665ac1
+	github.com/swim-go/swim v0.0.0-20261229113704-c3decedfda98
 )
 
 require (

@@ -108,7 +108,7 @@ func registryReturns(h *history) string {
 			for _, s := range p.listings(q) {
 				from := max(s.from, 0)
 				by := from + limit
-				if by > h.end || !together(p, q, from+limit/10, by) || overlaps(p.slow, from, by) || overlaps(q.slow, from, by) ||
+				if by > h.end || !together(p, q, from+limit/10, by) || overlaps(slices.Concat(p.slow, q.slow, p.delayed, q.delayed), from, by) ||
 					!h.always(from, by, func(ph *phase) bool { return ph.quality == good && !ph.paused }) {
 					continue
 				}

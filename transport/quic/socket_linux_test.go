@@ -96,7 +96,11 @@ func TestLossAtTheSender(t *testing.T) {
 // another source, so the port stays taken meanwhile.
 func rationedPort(t *testing.T, from *Transport, addr string) {
 	local := must(net.ResolveUDPAddr("udp", addr))
-	port := must(net.DialUDP("udp", local, local))
+	var port *net.UDPConn
+	await(t, "the port is free", func() bool { // a parallel test may have it for a moment
+		port, _ = net.DialUDP("udp", local, local)
+		return port != nil
+	})
 	must(from.socket.WriteTo(make([]byte, headBytes), local))
 	_ = port.Close()
 	silentSocket(t, addr)

@@ -10,9 +10,56 @@ import (
 	"github.com/swim-go/swim/selector"
 )
 
-// A wrapper hides the optional methods of the layer in it. It inherits those
-// that state a fact, and the names in certificates. Start warns of all others.
-// An error would break programs that run.
+// Wrapper is a layer or a stream with another one in it, such as a Transport
+// that counts the packets of the default one. Give every wrapper this method, so
+// that the node finds the optional methods of the inner layer.
+//
+// The simplest wrapper embeds the concrete type, such as *transport.UDP, and so
+// has all its methods. If it embeds an interface or keeps the layer in a named
+// field, it hides the optional methods. There are two kinds of those:
+//
+//   - Methods that state a fact are inherited. The node looks through the
+//     wrappers, and uses the outermost method that it finds. These are Validate;
+//     Connecting, FromAnyPort, OnRejection and the methods of an
+//     interop.Transport; PeerIdentity, Expires and SetKeepAliveConfig of a
+//     stream; Neighbours and NeighbourGossip of a selector; and Renew.
+//   - Methods that carry data are not inherited, because the data would bypass
+//     the wrapper. Define them on the wrapper, and pass the calls on. These are
+//     DialStream, AcceptStream, ReadPacketIdentity, CloseWrite, Plain, and the
+//     methods of a [StateDelegate] or [PingDelegate].
+//
+// Start logs a warning for each method that a wrapper of a layer hides. It cannot
+// warn of a wrapper of streams, since no stream exists yet.
+//
+// Prompt is never inherited, not even by embedding, because the wrapper may wait
+// where the inner layer does not. Define it yourself if it is true. There is no
+// warning for it.
+//
+// # Wrappers of TLS and QUIC
+//
+// The node checks the names in certificates behind a wrapper too, whatever Unwrap
+// returns; docs/layers.md has the limits. The same holds for an
+// [IdentifyingTransport] of your own if it calls transport.TrackIdentities.
+// Around any other IdentifyingTransport, the wrapper has to define
+// ReadPacketIdentity. That method has two traps:
+//
+//   - If a wrapper has it, even by embedding, the node never calls the wrapper's
+//     ReadPacket.
+//   - A wrapper must not have it if the inner Transport verifies no names. The
+//     node would reject all streams, since they lack PeerIdentity.
+//
+// # Wrappers without Unwrap
+//
+// A struct that embeds exactly one layer counts as a wrapper of that layer.
+// If it also has a second source of packets, it does not inherit FromAnyPort.
+// For its warnings, Start also searches the fields that have the type of a layer.
+// This search of fields is deprecated: it keeps working, but will recognize no
+// further shapes of wrappers.
+type Wrapper interface {
+	// Unwrap returns the layer or stream in this one, or nil if there is
+	// none. A wrapper that hides methods on purpose returns nil too.
+	Unwrap() any
+}
 
 // The optional methods without a public interface.
 type (
@@ -31,6 +78,7 @@ const (
 )
 
 // hidden returns the optional methods that have no effect because of a wrapper.
+// Start only warns of them: an error would break programs that run.
 func (c *Config) hidden(t Transport) (all []node.Hidden) {
 	note := func(hidden bool, layer, method, effect, remedy string) {
 		if hidden {

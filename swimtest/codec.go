@@ -44,7 +44,7 @@ var codecSentences = []sentence[func() swim.Codec]{
 	},
 	{
 		name:  "Methods can be called concurrently",
-		says:  "Its methods are called concurrently.",
+		says:  "Allow concurrent calls of all methods.",
 		check: codecConcurrent,
 	},
 	{

@@ -166,7 +166,7 @@ func wantNoWait(t testing.TB, label string, f func()) {
 func valid[L any](made func(by L) any) sentence[L] {
 	return sentence[L]{
 		name: "Validate accepts a valid layer",
-		says: "A layer that has a method Validate() error is asked by Config.Validate.",
+		says: "If a layer has a method Validate() error, then Start and Config.Validate call it and return its error.",
 		check: func(t testing.TB, layer L) {
 			v, ok := made(layer).(interface{ Validate() error })
 			if !ok {

@@ -41,12 +41,12 @@ var disseminatorSentences = []sentence[func() swim.Disseminator]{
 	},
 	{
 		name:  "Add keeps updates of several accusers",
-		says:  saysDisseminatorAdd,
+		says:  "If neither supersedes the other and From differs, keep both.",
 		check: disseminatorKeepsAccusers,
 	},
 	{
 		name:  "Add ignores an update that a queued one supersedes",
-		says:  saysDisseminatorAdd,
+		says:  "If the queued update supersedes u, ignore u.",
 		check: disseminatorIgnoresOld,
 	},
 	{
@@ -76,7 +76,7 @@ var disseminatorSentences = []sentence[func() swim.Disseminator]{
 	},
 	{
 		name:  "A Limit below 1 sends nothing",
-		says:  saysDisseminatorFill,
+		says:  "If room.Limit is 0 or less, append nothing and keep the queue.",
 		check: disseminatorObeysLimit,
 	},
 	{
@@ -91,17 +91,17 @@ var disseminatorSentences = []sentence[func() swim.Disseminator]{
 	},
 	{
 		name:  "Memory is bounded",
-		says:  "Its memory must be bounded.",
+		says:  "Bound the queue at fewer than 10,000 updates in all, and free the memory of those that you drop.",
 		check: disseminatorIsBounded,
 	},
 	{
 		name:  "No method blocks",
-		says:  "It is called once at a time and must not block.",
+		says:  "No method may block, since the protocol waits for it.",
 		check: disseminatorDoesNotBlock,
 	},
 	{
 		name:  "Each field survives in each state",
-		says:  saysDisseminatorAdd,
+		says:  "Return it unchanged in all its fields.",
 		check: disseminatorPreserves,
 		broad: true,
 	},
@@ -113,25 +113,25 @@ var disseminatorSentences = []sentence[func() swim.Disseminator]{
 	},
 	{
 		name:  "An update can be queued again",
-		says:  saysDisseminatorAdd,
+		says:  "Remember nothing about updates that have left the queue: the node adds an update again if a member has missed it.",
 		check: disseminatorQueuesAgain,
 		broad: true,
 	},
 	{
 		name:  "Each update is sent Limit times",
-		says:  "Each update is sent room.Limit times, unless it is superseded, forgotten or dropped for space.",
+		says:  "Send each update room.Limit times and then drop it, unless it is superseded, forgotten or dropped for space before.",
 		check: disseminatorReachesLimit,
 		broad: true,
 	},
 	{
 		name:  "The Limit can change",
-		says:  saysDisseminatorFill,
+		says:  "Drop an update as soon as its count has reached the present Limit.",
 		check: disseminatorFollowsLimit,
 		broad: true,
 	},
 	{
 		name:  "New updates do not starve old ones",
-		says:  saysDisseminatorFill,
+		says:  "Choose any order, but let no update starve while newer ones arrive.",
 		check: disseminatorIsFair,
 		broad: true,
 	},

@@ -92,7 +92,7 @@ var sealerSentences = []sentence[func() swim.Sealer]{
 	},
 	{
 		name:  "Methods can be called concurrently",
-		says:  "Its methods are called concurrently.",
+		says:  "Allow concurrent calls of all methods.",
 		check: sealerConcurrent,
 	},
 	{
@@ -163,7 +163,7 @@ var sealerSentences = []sentence[func() swim.Sealer]{
 	},
 	{
 		name:  "Unsealed messages are sent only if accepted",
-		says:  "It sends them only if it accepts them.",
+		says:  "Return true for send only if accept is true.",
 		check: sealerPlainAgrees,
 		broad: true,
 	},

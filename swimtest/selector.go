@@ -24,7 +24,7 @@ func TestSelector(t *testing.T, newSelector func() swim.MemberSelector) {
 const (
 	saysSelector     = "MemberSelector chooses the members that this node communicates with."
 	saysSelectorAdd  = "Add adds a live member, or updates one after a change of its address or metadata."
-	saysSelectorNext = "Every member has to be returned again and again."
+	saysSelectorNext = "Let Next return every member again and again, or a failure can go unnoticed."
 	saysSelectorPick = "Pick appends up to n different members for the given purpose to dst, without except."
 )
 
@@ -120,7 +120,7 @@ var selectorSentences = []sentence[func() swim.MemberSelector]{
 	},
 	{
 		name:  "No method blocks",
-		says:  "It is called once at a time and must not block.",
+		says:  "No method may block, since the protocol waits for it.",
 		check: selectorDoesNotBlock,
 	},
 	{
@@ -131,7 +131,7 @@ var selectorSentences = []sentence[func() swim.MemberSelector]{
 	},
 	{
 		name:  "Choices follow the latest metadata",
-		says:  saysSelectorAdd,
+		says:  "An update has the same ref: keep one entry for it, and follow its latest metadata.",
 		check: selectorFollowsMeta,
 		broad: true,
 	},
@@ -143,7 +143,7 @@ var selectorSentences = []sentence[func() swim.MemberSelector]{
 	},
 	{
 		name:  "Other calls do not starve Next",
-		says:  saysSelectorNext,
+		says:  "That holds whatever other calls come in between: an Add must not restart the round, and a Pick must not use up a turn.",
 		check: selectorInterleaves,
 		broad: true,
 	},

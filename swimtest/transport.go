@@ -108,13 +108,13 @@ func (r readsIdentity) ReadPacket(p []byte) (int, string, error) {
 }
 
 const (
-	saysPackets  = "It may lose, delay, repeat and reorder packets, but not alter them."
+	saysPackets  = "Never alter a packet."
 	saysAddr     = "Addr returns the address at which other nodes reach this transport."
 	saysRead     = "ReadPacket reads the next packet into p and returns its length and the address of its sender."
 	saysWrite    = "WritePacket sends p and does not retain it."
 	saysQuick    = "It must not block for long."
 	saysNoError  = "Return an error only if this node could not send: an unreachable peer is not an error."
-	saysFirst    = "It must not lose packets by rule: the first ones to a new or restarted peer have to arrive too, up to Limits.PacketBytes."
+	saysFirst    = "Do not lose packets systematically: the first packets to a new or restarted peer have to arrive too, at any size up to Limits.PacketBytes."
 	saysClose    = "Close releases all resources."
 	saysUnblocks = "Blocked calls return net.ErrClosed."
 )
@@ -255,7 +255,7 @@ var packetSentences = guarded([]sentence[network]{
 	},
 	{
 		name:  "Methods can be called concurrently",
-		says:  "All methods are called concurrently.",
+		says:  "Allow concurrent calls of all methods.",
 		check: methodsConcurrent,
 	},
 	valid(func(listen network) any { return listen() }),

@@ -106,7 +106,7 @@ var streamSentences = guarded([]sentence[network]{
 	},
 	{
 		name:  "CloseWrite ends one direction",
-		says:  "The node calls CloseWrite() error if a response is late, so that another program at that address shows itself.",
+		says:  "CloseWrite() error is called if a response is late, so that a join to the port of another program fails sooner.",
 		check: closeWriteKeepsReading,
 	},
 	{

@@ -49,9 +49,9 @@ func (s State) String() string {
 // Update is one claim about one member.
 type Update struct {
 	Member
-	// From is the name of the member that reports a Suspect or Failed
-	// member or has dismissed it, or of one that reaches the Alive member,
-	// which others suspected.
+	// From is the name of the member behind the claim. For a Suspect or Failed
+	// member, that is the accuser, or the member that has dismissed it. For an
+	// Alive member that others have suspected, it is a member that reaches it.
 	From string
 	// Age is the number of seconds since a Failed or Left member has gone.
 	Age uint32
@@ -79,7 +79,8 @@ const (
 
 // Supersedes reports whether the claim a replaces the claim b about the same
 // member. The order is total, so all nodes reach the same result: the higher
-// epoch wins, then the higher incarnation, then the greater state.
+// epoch wins, then the higher incarnation, then the greater state, and then the
+// greater address, metadata and token. It does not compare the names.
 func Supersedes(a, b *Member) bool {
 	// A restarted process replaces its past at once.
 	if a.Epoch != b.Epoch {

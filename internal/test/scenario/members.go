@@ -180,8 +180,8 @@ func (h *history) longestPause(pauses []span, from, to time.Duration) (longest t
 }
 
 // goneIsDropped holds whether or not the member calls SetMeta. The time starts
-// again when the node first learns of the member, resumes from a pause, or its
-// side gains a process.
+// again when the node first learns of the member, resumes from a pause, gets the
+// member's late answers, or its side gains a process.
 func goneIsDropped(h *history) string {
 	listings := make(map[[2]int][]span)
 	for t := time.Duration(0); t < h.end; t += h.period {
@@ -209,7 +209,8 @@ func goneIsDropped(h *history) string {
 						spans = p.listings(q)
 						listings[pair] = spans
 					}
-					if slices.ContainsFunc(spans, func(s span) bool { return s.has(t) }) && spans[0].from <= from && !h.sideGrew(p, from, t) {
+					if slices.ContainsFunc(spans, func(s span) bool { return s.has(t) }) && spans[0].from <= from &&
+						!h.sideGrew(p, from, t) && !h.answersLate(p, q, from, t) {
 						return fmt.Sprintf("at %v, %v lists %v, with which its side has had no contact for %v", t, p, q, limit)
 					}
 				}
@@ -253,7 +254,7 @@ func aloneIsKnown(h *history) string {
 func (h *history) keeps(p *record, from, limit time.Duration, condition func(*phase) bool) *record {
 	to := from + limit
 	if to > h.end || !p.runs(from, to) || overlaps(p.pauses, from, to) || !h.always(from, to, condition) ||
-		h.reopens(p, from, to) || h.answersLate(p, from, to) {
+		h.reopens(p, from, to) || slices.ContainsFunc(h.processes, func(q *record) bool { return h.answersLate(p, q, from, to) }) {
 		return nil
 	}
 	for _, q := range h.processes {
@@ -278,16 +279,14 @@ func (h *history) reopens(p *record, from, to time.Duration) bool {
 	return false
 }
 
-// answersLate reports whether a process resumes during a time, and can then
-// answer what p sent to it in the pause.
-func (h *history) answersLate(p *record, from, to time.Duration) bool {
+// answersLate reports whether q resumes during a time, and can then answer what p
+// sent to it in the pause.
+func (h *history) answersLate(p, q *record, from, to time.Duration) bool {
 	shut := func(a, b *record) func(*phase) bool {
 		return func(ph *phase) bool { l := ph.links[a.place][b.place]; return l.noPackets && l.noStreams }
 	}
-	return slices.ContainsFunc(h.processes, func(q *record) bool {
-		return slices.ContainsFunc(q.pauses, func(s span) bool {
-			return s.to > from && s.to <= to && !h.always(s.from, s.to, shut(p, q)) && !h.always(s.to, s.to, shut(q, p))
-		})
+	return slices.ContainsFunc(q.pauses, func(s span) bool {
+		return s.to > from && s.to <= to && !h.always(s.from, s.to, shut(p, q)) && !h.always(s.to, s.to, shut(q, p))
 	})
 }
 

@@ -133,7 +133,7 @@ func (m *Machine) spreadDismissal(ref wire.Ref) {
 
 // dismissalDigest returns the digest of the dismissed rows, or 0 if there are
 // none. The hashes of rows leave dismissals out: otherwise each comparison with
-// the released version (de911cb), which keeps none, would find a difference.
+// the first release, which keeps none, would find a difference.
 func (m *Machine) dismissalDigest() (sum uint64) {
 	for ref, d := range m.dismissals {
 		if m.dismissedBy(ref) != "" {

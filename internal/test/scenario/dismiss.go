@@ -36,8 +36,8 @@ func missingAt(n *swim.Node) []swim.Peer {
 	return slices.DeleteFunc(n.Peers(), func(m swim.Peer) bool { return m.State != swim.Failed && !isDismissal(m.Reason) })
 }
 
-// dismissalSpreads does not hold for nodes of the released version (de911cb),
-// which list a dismissed member as failed.
+// dismissalSpreads does not hold for nodes of the first release, which
+// list a dismissed member as failed.
 func dismissalSpreads(h *history) string {
 	dismissed := make(map[string]*record)
 	for _, p := range h.processes {

@@ -5,7 +5,7 @@ import (
 	"slices"
 )
 
-// promise is a row of docs/guarantees.md. check returns the first case in
+// promise is a guarantee of docs/guarantees.md. check returns the first case in
 // which a history breaks it, or "".
 type promise struct {
 	name  string

@@ -21,9 +21,9 @@ func TestPageHasEachPromise(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	var rows, names []string
-	for _, row := range regexp.MustCompile("(?m)^\\| `([a-z-]+)` \\|").FindAllSubmatch(page, -1) {
-		rows = append(rows, string(row[1]))
+	var stated, names []string
+	for _, name := range regexp.MustCompile("\\*\\*\\s\\(`([a-z-]+)`\\)").FindAllSubmatch(page, -1) {
+		stated = append(stated, string(name[1]))
 	}
 	for _, p := range promises {
 		names = append(names, p.name)
@@ -31,8 +31,10 @@ func TestPageHasEachPromise(t *testing.T) {
 			t.Errorf("no planted bug breaks %s", p.name)
 		}
 	}
-	if !slices.Equal(rows, names) {
-		t.Errorf("the page has\n%v, and the checkers are\n%v", rows, names)
+	slices.Sort(stated)
+	slices.Sort(names)
+	if !slices.Equal(stated, names) {
+		t.Errorf("the page has\n%v, and the checkers are\n%v", stated, names)
 	}
 }
 

@@ -1,6 +1,7 @@
 package repo_test
 
 import (
+	"cmp"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -29,18 +30,41 @@ func TestDocsCountersExist(t *testing.T) {
 	}
 }
 
-// The alerts of the operations guide use the metrics of the tested rules.
+// The operations guide has a row for each alert of the tested rules, with the
+// metrics, the threshold and the duration of that rule.
 func TestGuideAlertsAreRules(t *testing.T) {
 	rules := readDocument(t, "ops/deploy/prometheus/swim.rules.yml")
-	names := regexp.MustCompile(`\bswim_\w+`).FindAllString(readDocument(t, operationsGuide), -1)
-	if len(names) == 0 {
-		t.Error("no metrics found")
+	rule := regexp.MustCompile(`- alert: (\w+)\n +expr: (.+) ([<>=]+ [\d.]+)\n(?: +for: (\w+)\n)?`)
+	row := regexp.MustCompile("(?m)^\\| `(Swim\\w+)` \\| (.+?) \\| `(.+?)` \\| (\\w+) \\|")
+	want, got := alertsIn(rules, rule), alertsIn(readDocument(t, operationsGuide), row)
+	if n := strings.Count(rules, "- alert:"); n == 0 || len(want) != n {
+		t.Fatalf("parsed %d of %d rules", len(want), n)
 	}
-	for _, name := range names {
-		if !regexp.MustCompile(`\b` + name + `\b`).MatchString(rules) {
-			t.Errorf("no alert uses %s", name)
+	for name, a := range want {
+		if got[name] != a {
+			t.Errorf("%s: the guide has %+v, and the rules have %+v", name, got[name], a)
 		}
 	}
+	for name := range got {
+		if _, ok := want[name]; !ok {
+			t.Errorf("no rule defines %s", name)
+		}
+	}
+}
+
+// alert is what the guide and the rules both say about an alert.
+type alert struct{ metrics, threshold, duration string }
+
+// alertsIn returns the alerts of a text by name. The groups of pattern are the
+// name, a text with the metrics, the threshold and the duration.
+func alertsIn(text string, pattern *regexp.Regexp) map[string]alert {
+	metric := regexp.MustCompile(`\bswim_\w+`)
+	alerts := make(map[string]alert)
+	for _, m := range pattern.FindAllStringSubmatch(text, -1) {
+		metrics := slices.Compact(metric.FindAllString(m[2], -1))
+		alerts[m[1]] = alert{strings.Join(metrics, " "), m[3], cmp.Or(m[4], "0s")}
+	}
+	return alerts
 }
 
 // Operators search the guide for the texts of warnings and of Event.Reason.

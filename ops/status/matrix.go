@@ -23,8 +23,8 @@ const (
 	otherZones = "other zones"
 )
 
-// matrix has the state of each member as each other one sees it: a row looks at
-// the columns.
+// matrix has the state of each member as each other one sees it. A row has the
+// view of one member.
 type matrix struct {
 	Zones         bool // rows and columns are zones
 	Rows, Columns []string
@@ -57,10 +57,27 @@ const (
 	rankFailed
 )
 
-// classes has the class and the mark of each rank.
-var classes = [...]struct{ class, mark string }{
-	rankSelf: {"self", ""}, rankMute: {"mute", "–"}, rankOK: {"ok", ""}, rankLink: {"link", "L"},
-	rankSuspect: {"suspect", "S"}, rankSilent: {"silent", "?"}, rankMissing: {"missing", "M"}, rankFailed: {"failed", "F"},
+// classes has the class, the mark and the text in the legend of each rank.
+var classes = [...]struct{ class, mark, legend string }{
+	rankSelf:    {"self", "", "the member itself"},
+	rankMute:    {"mute", "–", "the row's member cannot report its view (see the note MUTE)"},
+	rankOK:      {"ok", "", "alive"},
+	rankLink:    {"link", "L", "bad link: alive, but most direct pings are lost"},
+	rankSuspect: {"suspect", "S", "suspected of having failed"},
+	rankSilent:  {"silent", "?", "the row's member did not answer"},
+	rankMissing: {"missing", "M", "missing from the member list of the row's member"},
+	rankFailed:  {"failed", "F", "failed"},
+}
+
+// Legend returns a sample cell for each rank that the matrix shows. The Title
+// explains the rank.
+func (m *matrix) Legend() (legend []cell) {
+	for _, r := range []rank{rankOK, rankLink, rankSuspect, rankFailed, rankMissing, rankSilent, rankMute, rankSelf} {
+		if c := classes[r]; slices.ContainsFunc(m.Cells, func(shown cell) bool { return shown.Class == c.class }) {
+			legend = append(legend, cell{Class: c.class, Mark: c.mark, Title: c.legend})
+		}
+	}
+	return legend
 }
 
 // observer is a live member with its answer.
@@ -249,19 +266,19 @@ func (s sight) title() string {
 	case rank == rankSelf:
 		return from
 	case rank == rankMute:
-		return from + " is mute"
+		return from + " cannot report its view"
 	case rank == rankSilent:
 		return from + " did not answer"
 	case rank == rankMissing:
 		return from + " does not know " + to
 	case rank == rankFailed && p == nil:
-		how = "failed, and forgotten"
+		how = "failed, and removed from the member list"
 	case p == nil:
 		how = "alive"
 	case rank == rankLink:
-		how = fmt.Sprintf("alive, but answered %d of %d pings itself", p.Direct, p.Probed)
+		how = fmt.Sprintf("alive, but only %d of %d direct pings were answered", p.Direct, p.Probed)
 	case rank == rankOK && p.RTT != 0:
-		how = "alive, " + milliseconds(p.RTT)
+		how = "alive, round trip " + milliseconds(p.RTT)
 	default:
 		how = p.State.String()
 	}

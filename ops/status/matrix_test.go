@@ -2,6 +2,9 @@ package status
 
 import (
 	"fmt"
+	"html"
+	"slices"
+	"strings"
 	"testing"
 
 	"github.com/swim-go/swim"
@@ -64,6 +67,22 @@ func TestZoneWithAnUnknownMember(t *testing.T) {
 	for i, c := range newMatrix(r).Cells {
 		if missing := c.Title == r.By+" does not know "+r.Members[maxRows].Name; missing != (i == maxRows%3) || !missing && c.Class != "ok" {
 			t.Errorf("cell %d is %v", i, c)
+		}
+	}
+}
+
+func TestLegendExplainsTheCellsThatAreShown(t *testing.T) {
+	r := healthy()
+	r.cut(0, 1)
+	r.Views, r.Mute = r.Views[:4], []string{"eva"}
+	var out strings.Builder
+	if err := pageTemplate().Execute(&out, &page{Report: r, Matrix: newMatrix(r)}); err != nil {
+		t.Fatal(err)
+	}
+	for rank, c := range classes {
+		want := slices.Contains([]string{"self", "ok", "link", "mute"}, c.class)
+		if got := strings.Contains(out.String(), "<dd>"+html.EscapeString(c.legend)+"</dd>"); got != want || c.legend == "" {
+			t.Errorf("rank %d: %q is in the legend: %v", rank, c.legend, got)
 		}
 	}
 }

@@ -132,7 +132,7 @@ func why(c *control.Change) string {
 	case c.Reason == "" || c.Reason == hearsay:
 		return "reported by " + c.By
 	}
-	return c.Reason + " (" + c.By + ")"
+	return c.Reason + " (reported by " + c.By + ")"
 }
 
 // sentence returns text with a capital letter and a full stop.

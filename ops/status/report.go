@@ -273,9 +273,9 @@ func (r *Report) summarize() string {
 	case 0:
 		return r.summarizeViews()
 	case 1:
-		return r.summarizeViews() + "; 1 more is mute"
+		return r.summarizeViews() + "; 1 more cannot report its view"
 	default:
-		return fmt.Sprintf("%s; %d more are mute", r.summarizeViews(), n)
+		return fmt.Sprintf("%s; %d more cannot report their views", r.summarizeViews(), n)
 	}
 }
 

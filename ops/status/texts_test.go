@@ -16,10 +16,10 @@ func TestMuteMembersAreNotShownAsBroken(t *testing.T) {
 	r := healthy()
 	r.Views, r.Silent, r.Mute = r.Views[:3], []string{"dan"}, []string{"eva"}
 	cells := newMatrix(r).Cells
-	if mute, silent := cells[4*5], cells[3*5]; mute.Class != "mute" || mute.Title != "eva is mute" || silent.Title != "dan did not answer" {
+	if mute, silent := cells[4*5], cells[3*5]; mute.Class != "mute" || mute.Title != "eva cannot report its view" || silent.Title != "dan did not answer" {
 		t.Errorf("the mute member is %v, and the silent one %v", mute, silent)
 	}
-	if got := r.summarize(); got != "3 members answered, and all see the same cluster; 1 more is mute" {
+	if got := r.summarize(); got != "3 members answered, and all see the same cluster; 1 more cannot report its view" {
 		t.Error(got)
 	}
 	wantFindings(t, "one", func(r *Report) { r.Mute = []string{"eva"} }, "*MUTE eva cannot report its view")

@@ -133,7 +133,7 @@ func TestAKilledMemberIsNotCalledStopped(t *testing.T) {
 		all := c.grow(3, func(m *member) { m.refuses, m.config.SuspicionMult = true, 20 })
 		c.check(all[2].Shutdown())
 		for range 2 { // alive, and suspect
-			c.wantVerdict(all[0], false, "2 members", "its port refuses connections; the host is up and the process is not")
+			c.wantVerdict(all[0], false, "2 members", "its port refuses connections; the host is up, but the process is not running")
 			time.Sleep(6 * time.Second)
 		}
 	})

@@ -116,7 +116,7 @@ func TestFindingsNameTheFieldsOfConfig(t *testing.T) {
 				m.config.IndirectChecks, m.config.SuspicionMult = 1, 6
 			}
 		})
-		settings := "SETTINGS c and the others have different values of Config.IndirectChecks and SuspicionMult; most have 3 and 4"
+		settings := "SETTINGS Config.IndirectChecks is 1 on c, but 3 on the other 2 members; Config.SuspicionMult is 6 on c, but 4 on"
 		c.wantFindings(all[0], "3 members", settings)
 		twin := c.start("x", named("b"))
 		c.check(twin.join(all[0]))

@@ -106,13 +106,14 @@ func runAgent(ctx context.Context, c *call, o *options) error {
 	if o.lan {
 		go a.answerLAN(ctx)
 	}
+	serving := control.WithFlags(context.Background(), inFlags)
 	if page != nil {
 		a.log.Info("serving the status page", "addr", page.Addr().String())
-		a.servers = append(a.servers, control.Serve(context.Background(), page, o.httpHosts.guard(a.status.Handler(), a.log), a.log))
+		a.servers = append(a.servers, control.Serve(serving, page, o.httpHosts.guard(a.status.Handler(), a.log), a.log))
 	}
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
-	a.servers = append(a.servers, control.Serve(context.Background(), socket, a.control(stop), a.log))
+	a.servers = append(a.servers, control.Serve(serving, socket, a.control(stop), a.log))
 	a.log.Info("agent started", "name", a.node.Local().Name, "addr", a.node.Local().Addr, "socket", socket.Addr().String())
 	return a.wait(ctx, hangups)
 }

@@ -33,9 +33,6 @@ func doctorCommand(c *call) func(context.Context, []string) error {
 			c.printf("%s\n", r.Summary)
 			var lines []string
 			for _, f := range r.Findings {
-				if r.Protocol == "" { // a program of memberlist has no flags
-					f.Text, f.Next = inFlags(f.Text), inFlags(f.Next)
-				}
 				lines = append(lines, row("  "+f.Kind, f.Text), row("  ", "  "+f.Next))
 			}
 			c.printTable(lines)

@@ -1,26 +1,30 @@
 package main
 
 import (
-	"net/http"
 	"testing"
+	"time"
 
-	"github.com/swim-go/swim/internal/control"
+	"github.com/swim-go/swim"
 	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/ops/status"
+	"github.com/swim-go/swim/query"
+	"github.com/swim-go/swim/swimtest"
 )
 
-// An agent is set up with flags, and a program of memberlist with Go fields.
-func TestDoctorNamesFlagsOnlyForSwim(t *testing.T) {
-	findings := []status.Finding{{Kind: "SETTINGS", Text: "another Config.Name", Next: "change Config.Name"}}
-	for _, c := range []struct{ protocol, want string }{
-		{"", `another -name\n +change -name\n`},
-		{"memberlist", `another Config\.Name\n +change Config\.Name\n`},
-	} {
-		testenv.Virtual(t, func(t *testing.T) {
-			serveCommands(t, http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-				control.Respond(w, status.Report{Protocol: c.protocol, Findings: findings}, nil)
-			}))
-			expect(t, "doctor", exitNo, c.want)
-		})
-	}
+// A program has no flags. TestAgentNamesFlagsInFindings is the counterpart.
+func TestDoctorNamesGoFieldsForAProgram(t *testing.T) {
+	testenv.Virtual(t, func(t *testing.T) {
+		c := swimtest.NewCluster(t, 0, nil)
+		for i, name := range []string{"ada", "bob"} {
+			queries := query.New(nil)
+			node := c.Start(func(_ int, cfg *swim.Config) {
+				cfg.Name, cfg.Delegate, cfg.Timing.SuspicionMult = name, queries.Delegate(), i+1
+			})
+			if s := status.New(node, queries, status.Options{}); name == "ada" {
+				serveCommands(t, s.Control())
+			}
+		}
+		time.Sleep(time.Minute)
+		expect(t, "doctor", exitNo, `Timing\.SuspicionMult is 2 on bob, but 1 on ada\n +use the same Timing\.SuspicionMult on`)
+	})
 }

@@ -25,6 +25,7 @@ var (
 	libraryOnly = regexp.MustCompile(`Delegate|Codec|Admit|Merge|Token\b[^,]|Config\.Token|Grant\.|TCPConfig|Compress|runtime\.Goexit|` +
 		`payloadBase64|call Handle there|ReadPacketIdentity|PeerIdentity|RemoteAddr|Listener|MaxAge|MutualTLS|TLS\.|TLS has no|net\.Pipe|%T|status\.New|` +
 		`Key\.Secret|ParseKey|ed25519|NewSealer|security\.Any|Sealer is being introduced|Config\.Label|SecretKey|` +
+		`call Node\.(Join|Dismiss)$|status\.Options\.Keys|call Keyring\.Use|` + // the status report has other advice for an agent
 		`together with a Transport|the Transport (joins|has no streams|wait)|Transport wait in Close`)
 )
 

@@ -120,6 +120,7 @@ func TestCommandsAreSafeForAShell(t *testing.T) {
 		"a'b": "NAME", "-socket": "NAME", "*": "NAME", "~": "NAME", "a,b": "NAME", "%PATH%": "NAME", "a\u3164b": "NAME",
 	} {
 		r := healthy()
+		r.inFlags = strings.Clone // only an agent advises commands
 		r.Members = append(r.Members, swim.Peer{Member: swim.Member{Name: name, Addr: "10.0.0.9:7946", State: swim.Failed}})
 		if found := diagnose(r); len(found) != 1 || !strings.HasSuffix(found[0].Next, "swim dismiss "+want) {
 			t.Errorf("%q: %v", name, found)
@@ -131,6 +132,7 @@ func TestCommandsAreSafeForAShell(t *testing.T) {
 	for addr, want := range map[string]string{"10.0.0.9:7946": "10.0.0.9:7946", "[::1]:7946": `"[::1]:7946"`, "[$(id)]:7946": "ADDRESS"} {
 		r := healthy()
 		r.Members = append(r.Members, swim.Peer{Member: swim.Member{Name: "x", Addr: addr, State: swim.Failed}})
+		r.inFlags = strings.Clone
 		r.setPort("x", portResponds)
 		if found := diagnose(r); len(found) != 1 || !strings.HasSuffix(found[0].Next, "swim join "+want) {
 			t.Errorf("%q: %v", addr, found)

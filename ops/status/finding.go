@@ -13,7 +13,8 @@ import (
 type Finding struct {
 	// Kind is one word, such as "LINK".
 	Kind string `json:"kind"`
-	// Text names the problem and the member, and Next the remedy.
+	// Text names the problem and the member, and Next the remedy. They name
+	// settings as Go fields, or as flags in the report of an agent.
 	Text string `json:"text"`
 	Next string `json:"next"`
 	// Members are the members concerned.
@@ -44,6 +45,11 @@ func diagnose(r *Report) []Finding {
 	}
 	for _, rule := range apply {
 		rule(e)
+	}
+	if r.inFlags != nil {
+		for i, f := range e.found {
+			e.found[i].Text, e.found[i].Next = r.inFlags(f.Text), r.inFlags(f.Next)
+		}
 	}
 	slices.SortStableFunc(e.found, func(a, b Finding) int { return trueFirst(!a.Note, !b.Note) })
 	return append([]Finding{}, e.found...) // [] in JSON, not null
@@ -135,6 +141,20 @@ func (e *examination) find(kind, text, next string, members ...string) {
 
 func (e *examination) note(kind, text, next string, members ...string) {
 	e.found = append(e.found, Finding{Kind: kind, Text: text, Next: next, Members: members, Note: true})
+}
+
+// advice returns the remedy for a program, or that for an agent. Most remedies
+// need no such choice, since diagnose replaces the fields of Config with flags.
+func (e *examination) advice(forProgram, forAgent string) string {
+	if e.inFlags != nil {
+		return forAgent
+	}
+	return forProgram
+}
+
+// join returns the advice to join the node at addr.
+func (e *examination) join(addr string) string {
+	return e.advice("call Node.Join", "run swim join "+argument(addr, "ADDRESS"))
 }
 
 // addr returns the address of a member, or its name if it is unknown.

@@ -102,7 +102,7 @@ func TestGuestsNameTheMemberOrTheLink(t *testing.T) {
 		"the link to a member that answers": {3, [][2]int{{0, 1}}, []string{"2 members", "LINK n0 and n1", "*MUTE"}},
 		"the link to a mute member":         {3, [][2]int{{0, 4}}, []string{"3 members", "LINK n0 and n4", "*MUTE"}},
 		"two links are no firewall":         {2, [][2]int{{0, 3}, {1, 4}}, []string{"2 members", "LINK n0 and n3", "LINK n1 and n4", "*MUTE"}},
-		"a member that answers":             {3, [][2]int{{1, 0}, {1, 2}, {1, 3}, {1, 4}}, []string{"2 members", "SILENT n1 takes part", "*MUTE"}},
+		"a member that answers":             {3, [][2]int{{1, 0}, {1, 2}, {1, 3}, {1, 4}}, []string{"2 members", "SILENT n1 is listed as live", "*MUTE"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			withGuests(t, c.answering, 5-c.answering, func(g *guests) {
@@ -134,7 +134,7 @@ func TestDeclinedQuestions(t *testing.T) {
 		}
 	}
 	wantFindings(t, "busy", declines(guest.ErrBusy), "*BUSY too many questions arrive at eva")
-	wantFindings(t, "unknown", declines(guest.ErrUnknown), "VIEWS ada is no live member for eva")
+	wantFindings(t, "unknown", declines(guest.ErrUnknown), "VIEWS ada is not among the live members known to eva")
 }
 
 func TestGuestsAnswerAtALimitedRate(t *testing.T) {

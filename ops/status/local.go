@@ -71,7 +71,7 @@ func (s *Status) checkLocal(ctx context.Context, thorough bool) (facts localFact
 		if empty, _ := n.Seeds(ctx, thorough); empty != nil {
 			seeds = []Finding{{
 				Kind: "SEEDS", Text: "the seeds of " + name + " yield no address: " + oneLine(empty),
-				Next: "add members to the file or the DNS name in -seeds (Config.Seeds); no restart is needed",
+				Next: "add members to the file or the DNS name in Config.Seeds; no restart is needed",
 			}}
 		}
 	})
@@ -101,12 +101,12 @@ func snapshotFindings(name string, state snapshot.State) []Finding {
 	case state.Err != nil:
 		return []Finding{{
 			Kind: "SNAPSHOT", Text: fmt.Sprintf("%s cannot write its snapshot %.256s: %s", name, state.Path, oneLine(state.Err)),
-			Next: "set -snapshot (Config.Snapshot) to a path that nothing else uses, in a writable folder with free space",
+			Next: "set Config.Snapshot to a path that nothing else uses, in a writable folder with free space",
 		}}
 	case state.Taken != nil:
 		return []Finding{{
-			Kind: "SNAPSHOT", Text: fmt.Sprintf("%s leaves the snapshot %.256s alone: %s", name, state.Path, oneLine(state.Taken)),
-			Next: "correct -snapshot, -name or -cluster; if the change is intended, move the file in use to that path", Note: true,
+			Kind: "SNAPSHOT", Text: fmt.Sprintf("%s does not use the snapshot %.256s: %s", name, state.Path, oneLine(state.Taken)),
+			Next: "correct Config.Snapshot, Config.Name or Config.Cluster; if the change is intended, move the file in use to that path", Note: true,
 		}}
 	}
 	return nil
@@ -240,26 +240,26 @@ var joinRemedies = map[string]string{
 	"Forged":           keyRemedy,
 	"Sealed":           keyRemedy,
 	"Unsealed":         keyRemedy,
-	"OtherCluster":     "restart it with the -cluster (Config.Cluster) of its seeds, or correct -seeds",
+	"OtherCluster":     "restart it with the Config.Cluster of its seeds, or correct Config.Seeds",
 	"ClockSkew":        "synchronize its clock and those of its seeds",
 	badCertificate:     certificateRemedy,
 	otherCertificate:   certificateRemedy,
-	cause.OtherProcess: "restart it with another -name (Config.Name)",
+	cause.OtherProcess: "restart it with another Config.Name",
 }
 
 const (
-	keyRemedy         = "give it the same -key-file (Config.Sealer) as its seeds"
-	certificateRemedy = "give both sides a valid certificate of the same authority, each for its own -name"
+	keyRemedy         = "give it the same keys (Config.Sealer) as its seeds"
+	certificateRemedy = "give both sides a valid certificate of the same authority, each for its own Config.Name"
 )
 
 func findAlone(e *examination) {
-	text, next := e.By+" has not joined a cluster", "remove that cause, or correct -seeds (Config.Seeds)"
+	text, next := e.By+" has not joined a cluster", "remove that cause, or correct Config.Seeds"
 	switch {
 	case !e.alone:
 		return
 	case e.joinError == nil && e.unready != nil:
 		text += ": " + strings.TrimSuffix(oneLine(e.unready), ": "+context.Canceled.Error())
-		next = e.either("start the other members, or join one: swim join ADDRESS", "start the other members, or join one")
+		next = e.either("start the other members, or "+e.join(""), "start the other members, or join one")
 	case e.guest():
 		text += ": " + oneLine(e.joinError)
 		next = "check the addresses that it joins, and that it has their keys and their Config.Label"
@@ -271,7 +271,7 @@ func findAlone(e *examination) {
 		}
 		if !e.joinFailed.IsZero() { // unlike the seeds, nothing tries it again
 			text += ", as a join failed " + age(e.At, e.joinFailed) + " ago"
-			next += "; then: swim join ADDRESS"
+			next += "; then " + e.join("")
 		}
 		text += ": " + seedErrors(e.joinError)
 	}

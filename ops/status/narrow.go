@@ -137,7 +137,7 @@ func findNarrow(e *examination) {
 			}
 		}
 	}
-	next := fmt.Sprintf("start all members with -packet-bytes %d (Limits.PacketBytes), or raise the MTU of the path", least)
+	next := fmt.Sprintf("set Limits.PacketBytes to %d on all members, or raise the MTU of the path", least)
 	names, before := slices.SortedFunc(maps.Keys(paths), compareNames), len(e.found)
 	for len(paths) > 0 {
 		if len(e.found)-before == maxAlike {

@@ -89,9 +89,9 @@ func (k skewed) Open(dst, sealed, header []byte) ([]byte, error) {
 }
 
 const (
-	keyAtSeed  = "KEY a refuses 10.0.0.24:7946: it has another key…-key-file"
-	keyAtX     = "ALONE x has not joined…different keys…-key-file"
-	twoNamedB  = "NAME two processes use the name b…10.0.0.2:7946…10.0.0.24:7946…-name"
+	keyAtSeed  = "KEY a refuses 10.0.0.24:7946: it has another key…Config.Sealer"
+	keyAtX     = "ALONE x has not joined…different keys…Config.Sealer"
+	twoNamedB  = "NAME two processes use the name b…10.0.0.2:7946…10.0.0.24:7946…Config.Name"
 	certAtSeed = "CERT a refuses 10.0.0.24:7946"
 )
 
@@ -121,7 +121,7 @@ var stories = []story{
 	},
 	{
 		name: "cluster", fault: restarted("x", wrongCluster, nil),
-		want: map[string]string{"c": "*CLUSTER a refuses 10.0.0.24:7946", "x": "ALONE x…another cluster…-cluster"},
+		want: map[string]string{"c": "*CLUSTER a refuses 10.0.0.24:7946", "x": "ALONE x…another cluster…Config.Cluster"},
 	},
 	{
 		name: "certificate, restarted", over: "TLS", want: map[string]string{"c": certAtSeed, "x": "ALONE x…certificate…authority"},
@@ -141,7 +141,7 @@ var stories = []story{
 		s.start("x", func(c *setup) { c.Sealer = skewed{security.NewSealer(security.NewKeyring(c.key)), wrong} })
 		return func() { wrong.Store(false) }
 	}},
-	{name: "seed that is down", want: map[string]string{"x": "ALONE x…refused…-seeds"}, fault: func(s *site) func() {
+	{name: "seed that is down", want: map[string]string{"x": "ALONE x…refused…Config.Seeds"}, fault: func(s *site) func() {
 		s.start("x", func(c *setup) { c.Seeds = []string{addrOf("y")} })
 		return func() { s.start("y", nil) }
 	}},
@@ -158,9 +158,9 @@ var stories = []story{
 	}},
 	{
 		name: "address", fault: restarted("b", func(c *setup) { c.Advertise = "172.18.0.3:7946" }, nil),
-		want: map[string]string{"b": "ADDRESS b announces 172.18.0.3:7946, where…10.0.0.2:7946…-advertise"},
+		want: map[string]string{"b": "ADDRESS b announces 172.18.0.3:7946, where…10.0.0.2:7946…Config.Advertise"},
 	},
-	{name: "shared address", want: map[string]string{"a": "ADDRESS b and c announce the same address, 172.18.0.3:7946…-advertise"}, fault: func(s *site) func() {
+	{name: "shared address", want: map[string]string{"a": "ADDRESS b and c announce the same address, 172.18.0.3:7946…Config.Advertise"}, fault: func(s *site) func() {
 		bridge := func(c *setup) { c.Advertise = "172.18.0.3:7946" }
 		s.start("b", bridge)
 		s.start("c", bridge)
@@ -181,7 +181,7 @@ var stories = []story{
 		return s.drop(func(_, to string, bytes int) bool { return bytes == 0 && to == addrOf("b") })
 	}},
 	{
-		name: "narrow path", want: map[string]string{"a": "MTU long packets between b and c are lost: 1252 bytes pass…-packet-bytes 1252"},
+		name: "narrow path", want: map[string]string{"a": "MTU long packets between b and c are lost: 1252 bytes pass…Limits.PacketBytes to 1252"},
 		fault: func(s *site) func() {
 			return s.drop(func(from, to string, bytes int) bool { return bytes > 1252 && from == addrOf("c") && to == addrOf("b") })
 		},
@@ -191,14 +191,14 @@ var stories = []story{
 		fault: restarted("b", func(c *setup) { c.Limits.PacketBytes = 1000 }, nil),
 	},
 	{
-		name: "stopped process", want: map[string]string{"a": "FAILED b…swim dismiss b"}, found: 20 * time.Second,
+		name: "stopped process", want: map[string]string{"a": "FAILED b…paused…Timing.PauseGrace…Node.Dismiss"}, found: 20 * time.Second,
 		fault: func(s *site) func() { return s.pause("b") },
 	},
-	{name: "killed process", want: map[string]string{"a": "FAILED b…its process has ended…swim dismiss b"}, fault: func(s *site) func() {
+	{name: "killed process", want: map[string]string{"a": "FAILED b…its process has ended…Node.Dismiss"}, fault: func(s *site) func() {
 		s.kill("b")
 		return func() { s.start("b", nil) }
 	}},
-	{name: "snapshot without a folder", want: map[string]string{"a": "SNAPSHOT b cannot write…-snapshot"}, fault: func(s *site) func() {
+	{name: "snapshot without a folder", want: map[string]string{"a": "SNAPSHOT b cannot write…Config.Snapshot"}, fault: func(s *site) func() {
 		path := withFile(s, "missing/snapshot", "", asSnapshot)
 		return func() { s.check(os.Mkdir(filepath.Dir(path), 0o700)) }
 	}},
@@ -212,7 +212,7 @@ var stories = []story{
 		s.check(os.RemoveAll(folder))
 		return func() { s.check(os.Mkdir(folder, 0o700)) }
 	}},
-	{name: "empty seeds", want: map[string]string{"x": "SEEDS the seeds of x yield no address: the list is empty…-seeds"}, fault: func(s *site) func() {
+	{name: "empty seeds", want: map[string]string{"x": "SEEDS the seeds of x yield no address: the list is empty…Config.Seeds"}, fault: func(s *site) func() {
 		path := filepath.Join(s.TempDir(), "seeds")
 		s.check(os.WriteFile(path, nil, 0o600))
 		s.start("x", func(c *setup) { c.Seeds, c.Discover = nil, seeds.File(path) })
@@ -304,7 +304,7 @@ func TestStallsEnd(t *testing.T) {
 
 // Nothing repeats a Join, so its error tells the past.
 func TestFailedJoinBecomesANote(t *testing.T) {
-	const want = "ALONE x…a join failed…refused…swim join"
+	const want = "ALONE x…a join failed…refused…Node.Join"
 	withSite(t, "UDP", 1, func(s *site) {
 		x := s.start("x", func(c *setup) { c.Seeds = nil })
 		x.status.options.Keys = security.NewKeyring(s.key)

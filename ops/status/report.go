@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim"
+	"github.com/swim-go/swim/internal/control"
 	"github.com/swim-go/swim/internal/guest"
 	"github.com/swim-go/swim/internal/node"
 	"github.com/swim-go/swim/query"
@@ -50,6 +51,8 @@ type Report struct {
 	// Members are all members that By knows, itself included.
 	Members []swim.Peer `json:"members"`
 
+	inFlags func(string) string // nil unless By is an agent; see control.WithFlags
+
 	overTCP  bool             // see Status.overTCP
 	pinged   bool             // the members have pinged each other for their views
 	reached  map[string]bool  // the Silent members that respond to a ping
@@ -65,6 +68,8 @@ type Report struct {
 	badAddress string // see node.Inspector.AddressProblem
 
 	expired bool // a node has rejected the certificate of By as expired
+
+	timings map[string]timingFields // of the Views that lack some, by name
 
 	ports     map[string]portState // of the members with a problem
 	forgotten map[string]bool      // the failed Members that a guest lists no more
@@ -118,7 +123,7 @@ func (s *Status) Examine(ctx context.Context, wait time.Duration) (*Report, erro
 // ask asks all members once.
 func (s *Status) ask(ctx context.Context, request viewRequest, wait time.Duration) (*Report, error) {
 	r := &Report{At: time.Now(), By: s.node.Local().Name, pinged: request.Ping, declined: make(map[string]error)}
-	r.overTCP = s.overTCP()
+	r.overTCP, r.inFlags = s.overTCP(), control.Flags(ctx)
 	collect := s.collect
 	if s.guest != nil {
 		collect = s.collectGuests
@@ -197,6 +202,9 @@ func (s *Status) askViews(ctx context.Context, request viewRequest, wait time.Du
 		v := &View{Timing: s.node.Timing()} // for the fields that an earlier version does not have
 		if err == nil && (v.read(answer.Payload) != nil || v.Name != name) {
 			err = errBadView
+		}
+		if err == nil {
+			r.noteTiming(name, answer.Payload)
 		}
 		r.addAnswer(name, v, err)
 	}

@@ -7,7 +7,7 @@ import (
 	"github.com/swim-go/swim"
 )
 
-const addressRemedy = "set -advertise (Config.Advertise) to an address at which the hosts of all members reach "
+const addressRemedy = "set Config.Advertise to an address at which the hosts of all members reach "
 
 func findBadAddress(e *examination) {
 	e.find("ADDRESS", e.By+" "+e.badAddress, addressRemedy+"it", e.By)

@@ -111,7 +111,7 @@ func findDeclined(e *examination) {
 	if len(busy) > 0 {
 		e.note("BUSY", "too many questions arrive at "+list(busy), "ask again, and let fewer nodes poll the status", busy...)
 	}
-	text := e.By + " is no live member for " + list(unaware)
+	text := e.By + " is not among the live members known to " + list(unaware)
 	switch {
 	case len(unaware) == 0:
 	case e.changing():

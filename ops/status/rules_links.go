@@ -73,7 +73,7 @@ func findBadHosts(e *examination) {
 		if !unexplained || count < minBadLinks || 2*count < others {
 			continue
 		}
-		e.find("HOST", fmt.Sprintf("%s and %d of %s hardly hear each other", name, count, counted(max(others, count), "other member")),
+		e.find("HOST", fmt.Sprintf("pings are lost between %s and %d of %s", name, count, counted(max(others, count), "other member")),
 			"look at the load, the packet loss and the firewall of "+host(e.addr(name)), name)
 		hosts[name] = true
 		for other := range lossy[name] {

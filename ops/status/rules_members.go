@@ -16,7 +16,7 @@ func findConflicts(e *examination) {
 		if other != "" && !found[name] {
 			found[name] = true
 			e.find("NAME", fmt.Sprintf("two processes use the name %s: one at %s, one at %s", name, e.addr(name), other),
-				"stop one of the two, or restart it with another "+e.either("-name (Config.Name)", "Config.Name"), name)
+				"stop one of the two, or restart it with another Config.Name", name)
 		}
 	}
 	for _, v := range e.Views {
@@ -47,7 +47,11 @@ func findSplit(e *examination) {
 	}
 	var parts []string
 	for _, g := range groups {
-		parts = append(parts, fmt.Sprintf("%s see %s", list(g.names), counted(g.live, "live member")))
+		verb := "see"
+		if len(g.names) == 1 {
+			verb = "sees"
+		}
+		parts = append(parts, fmt.Sprintf("%s %s %s", list(g.names), verb, counted(g.live, "live member")))
 	}
 	smallest := groups[len(groups)-1].names
 	text := "members see different clusters: " + strings.Join(parts[:min(len(parts), 4)], "; ")
@@ -55,11 +59,11 @@ func findSplit(e *examination) {
 		e.note("VIEWS", text, changingRemedy, smallest...)
 		return
 	}
-	join := e.either("join the two sides: swim join ADDRESS", "wait for Config.PushPullInterval; an AliveDelegate can also hide members")
+	join := e.either(e.join("")+" with a member of the other group", "wait for Config.PushPullInterval; an AliveDelegate can also hide members")
 	e.find("VIEWS", text, "look at the network of "+list(smallest)+", or "+join, smallest...)
 }
 
-const changingRemedy = "a member has just joined, left or failed; ask again in some seconds"
+const changingRemedy = "a member has just joined, left or failed; ask again in a few seconds"
 
 // spreadTime is the time for which views may differ after a change.
 const spreadTime = 10 * time.Second
@@ -96,7 +100,7 @@ func findOutage(e *examination) {
 			}
 			slices.SortFunc(names, compareNames)
 			e.find("OUTAGE", fmt.Sprintf("%s failed together, %s ago: %s", counted(n, "member"), age(e.At, failed[0].Since), list(names)),
-				"look at what they share: a network, a zone, a deployment; if they run, run this there too", names...)
+				"look at what they share: a network, a zone, a deployment; if they are running, ask one of them for its report too", names...)
 		}
 		failed = failed[n:]
 	}
@@ -109,13 +113,13 @@ func findFailed(e *examination) {
 		}
 		text, next := e.failure(m)
 		if !e.guest() && e.ports[m.Name] != portResponds {
-			next += "; if it is gone for good: swim dismiss " + argument(m.Name, "NAME")
+			next += "; if it is gone for good" + e.advice(", call Node.Dismiss", ": swim dismiss "+argument(m.Name, "NAME"))
 		}
 		e.find("FAILED", text, next, m.Name)
 	}
 }
 
-const endedRemedy = "the host is up and the process is not: read its log and start it again"
+const endedRemedy = "the host is up, but the process is not running: read its log and start it again"
 
 // failure returns the text and the remedy for a failed member.
 func (e *examination) failure(m *swim.Peer) (text, next string) {
@@ -124,11 +128,13 @@ func (e *examination) failure(m *swim.Peer) (text, next string) {
 	case e.ports[m.Name] == portHangsUp:
 		next = hangsUpRemedy(m.Addr)
 	case e.ports[m.Name] == portResponds && !e.guest():
-		next = "it responds again; if it stays away, run this there too; to hasten its return: swim join " + argument(m.Addr, "ADDRESS")
+		next = "it responds again; if it does not rejoin, ask it for its report too; to make it rejoin sooner, " + e.join(m.Addr)
 	case e.ports[m.Name] == portResponds:
-		next = "it responds over TCP: see whether UDP reaches " + m.Addr + ", and run this there too"
+		next = "it responds over TCP: see whether UDP reaches " + m.Addr + ", and ask that member for its report too"
 	case fromHost(reason):
 		next = endedRemedy
+	case strings.Contains(reason, "paused") && !e.guest():
+		next = "see whether the process on " + host(m.Addr) + " is stopped; to tolerate longer pauses, raise Timing.PauseGrace on all members"
 	default:
 		next = "see whether " + host(m.Addr) + " is up, and whether the process there runs or is stopped"
 	}
@@ -203,7 +209,7 @@ func findSilent(e *examination) {
 		return
 	}
 	for _, name := range silent {
-		e.find("SILENT", name+" takes part in the cluster, but did not answer in time",
+		e.find("SILENT", name+" is listed as live, but did not answer in time",
 			"see whether its process is stopped, or "+host(e.addr(name))+" lacks CPU", name)
 	}
 }
@@ -211,7 +217,7 @@ func findSilent(e *examination) {
 func findSuspects(e *examination) {
 	for _, m := range e.in(swim.Suspect) {
 		if !e.silent[m.Name] && e.ports[m.Name] != portOtherKey {
-			e.find("SUSPECT", m.Name+" is suspected: "+e.reason(m), "ask again in 10 seconds: then it has failed or is well", m.Name)
+			e.find("SUSPECT", m.Name+" is suspected: "+e.reason(m), "ask again in 10 seconds: by then it should be either alive or failed", m.Name)
 		}
 	}
 }
@@ -229,11 +235,16 @@ func (e *examination) in(state swim.State) (found []*swim.Peer) {
 func findDelayed(e *examination) {
 	for _, v := range e.Views {
 		if v.Delayed {
-			e.find("DELAYED", v.Name+" was declared failed, and does not return yet",
-				"see whether others reach it at "+e.addr(v.Name)+e.either(" (-advertise)", "")+", and look at its load and its network", v.Name)
+			e.find("DELAYED", v.Name+" was declared failed, and is waiting before it rejoins",
+				"see whether others reach it at "+e.addr(v.Name)+e.either(" (Config.Advertise)", "")+", and look at its load and its network", v.Name)
 		}
 	}
 }
+
+// pauseRemedy has two settings, because PauseGrace applies only while the host
+// accepts streams for the paused process.
+const pauseRemedy = "; to tolerate pauses of the process, set Timing.PauseGrace to the longest pause on all members; " +
+	"if the whole machine pauses or is overloaded, raise Timing.SuspicionMult instead"
 
 func findStalled(e *examination) {
 	const much, slow = 0.1, 3
@@ -241,10 +252,9 @@ func findStalled(e *examination) {
 		switch {
 		case v.Stalled > much && !v.Calm:
 			e.find("STALLED", fmt.Sprintf("%s did not run for %.0f %% of the last minute", v.Name, 100*v.Stalled),
-				"look for a CPU quota, swapping or a paused machine at "+host(e.addr(v.Name))+
-					e.either("; if it has to stay so, raise -suspicion-mult on all members", ""), v.Name)
+				"look for a stopped process, a CPU quota, swapping or a paused machine at "+host(e.addr(v.Name))+e.either(pauseRemedy, ""), v.Name)
 		case v.Health >= slow && !v.Isolated && (!e.pinged || e.losesPings(v)):
-			e.find("SLOW", v.Name+" hears too few responses to its probes, and doubts itself",
+			e.find("SLOW", v.Name+" receives too few responses to its probes",
 				"look at the load and the packet loss of "+host(e.addr(v.Name)), v.Name)
 		}
 	}
@@ -265,8 +275,8 @@ func (e *examination) losesPings(v *View) bool {
 func findFull(e *examination) {
 	for _, v := range e.Views {
 		if len(v.Full) > 0 {
-			e.find("QUEUE", fmt.Sprintf("%s drops input soon: %s over 80 %% full", v.Name, list(v.Full)),
-				"look for callbacks of the Delegate that block, and for too little CPU", v.Name)
+			e.find("QUEUE", fmt.Sprintf("%s is about to drop messages, as these queues are over 80 %% full: %s", v.Name, list(v.Full)),
+				e.advice("look for callbacks of the Delegate that block, and for too little CPU", "see whether its host lacks CPU"), v.Name)
 		}
 	}
 }

@@ -17,16 +17,16 @@ const (
 
 // foreign explains refusals, by their reason. Others are not reported.
 var foreign = map[string]struct{ kind, text, next string }{
-	"UnknownKey":   {"KEY", "it has another key", "give it the -key-file of the cluster, or stop it"},
-	"Forged":       {"KEY", "its messages are not authentic", "give it the sealer and the -key-file of the cluster, or stop it"},
-	"Unsealed":     {"KEY", "it does not encrypt", "start it with the -key-file of the cluster, or stop it"},
-	"Sealed":       {"KEY", "it encrypts, and they do not", "start all members with the same -key-file"},
+	"UnknownKey":   {"KEY", "it has another key", "give that node the cluster's keys (Config.Sealer), or stop it"},
+	"Forged":       {"KEY", "its messages are not authentic", "give that node the cluster's kind of encryption and keys (Config.Sealer), or stop it"},
+	"Unsealed":     {"KEY", "it does not encrypt", "give that node the cluster's keys (Config.Sealer), or stop it"},
+	"Sealed":       {"KEY", "it encrypts, but the cluster does not", "give all members the same keys (Config.Sealer)"},
 	"ClockSkew":    {"CLOCK", "its clock differs by minutes", "set the clock there, and see why it is not synchronized"},
 	"Refused":      {"ADMIT", "Config.Admit rejects it", "see the log for the reason, or stop it"},
 	"OtherVersion": {"VERSION", "it is another program, or has another version of the protocol", "if it is a member, finish the upgrade"},
-	"OtherCluster": {"CLUSTER", "it has another cluster name", "give it the -cluster of this one, or correct its -seeds"},
+	"OtherCluster": {"CLUSTER", "it has another cluster name", "give that node the Config.Cluster of this cluster, or correct its Config.Seeds"},
 	"Certificate":  {"CERT", "one side rejects the certificate of the other", "check the expiry and the authority of both; the log has the cause"},
-	"Spoofed":      {"CERT", "its certificate has another name", "give it a certificate for its -name, or stop it"},
+	"Spoofed":      {"CERT", "its certificate has another name", "give that node a certificate for its Config.Name, or stop it"},
 }
 
 // serious reports whether a refusal is a problem even if its source is no
@@ -78,7 +78,7 @@ func findForeign(e *examination) {
 				name = m.Name + " at " + s.from
 			}
 		}
-		why.next = e.either(why.next, cmp.Or(guestRemedies[s.reason], strings.ReplaceAll(why.next, "-key-file", "keys")))
+		why.next = e.either(why.next, cmp.Or(guestRemedies[s.reason], strings.ReplaceAll(why.next, "Config.Sealer", "Config.Keyring")))
 		verb := "refuse"
 		if len(by[s]) == 1 {
 			verb = "refuses"
@@ -123,11 +123,12 @@ func (e *examination) dropMirrored(by map[source][]string) {
 	}
 }
 
-// ownRemedies are those for a node that all members refuse, by the kind.
-var ownRemedies = map[string]struct{ text, next string }{
-	"KEY":   {"most likely its own key is wrong, as after a missed rotation", "give it the -key-file of a member; then: swim keys reload"},
-	"CERT":  {"most likely its own certificate or authority is wrong", "check the expiry, the name and the authority of its -tls-cert, and its -tls-ca; then: swim reload"},
-	"CLOCK": {"most likely its own clock is wrong", "set its clock, and see why it is not synchronized"},
+// ownRemedies are those for a node that all members refuse, by the kind. An agent
+// also needs the command in reload.
+var ownRemedies = map[string]struct{ text, next, reload string }{
+	"KEY":   {"most likely its own key is wrong, as after a missed rotation", "give it the keys of another member (Config.Sealer)", "; then: swim keys reload"},
+	"CERT":  {"most likely its own certificate or authority is wrong", "check the expiry, the name and the authority of its certificate, and the authorities that it trusts", " (-tls-cert, -tls-ca); then: swim reload"},
+	"CLOCK": {"most likely its own clock is wrong", "set its clock, and see why it is not synchronized", ""},
 }
 
 // findLockedOut reports this node if it reaches no member, and most of them
@@ -151,10 +152,11 @@ func findLockedOut(e *examination) {
 	}
 	why := ownRemedies[kind]
 	if expired {
-		why.text, why.next = "its own certificate has expired, or is not valid yet", "renew its -tls-cert, and check the clocks; then: swim reload"
+		why.text, why.next = "its own certificate has expired, or is not valid yet", "check the clocks, and renew its certificate"
+		why.reload = " (-tls-cert); then: swim reload"
 	}
 	slices.SortFunc(names, compareNames)
-	e.find(kind, fmt.Sprintf("%s and its members (%s) refuse each other: %s", e.By, list(names), why.text), why.next, e.By)
+	e.find(kind, fmt.Sprintf("%s and its members (%s) refuse each other: %s", e.By, list(names), why.text), why.next+e.advice("", why.reload), e.By)
 	e.explained[e.By], e.lockedOut, e.links = true, kind, nil
 	for name := range e.members {
 		if name != e.By && e.ports[name] != portClosed {

@@ -61,13 +61,13 @@ func TestRules(t *testing.T) {
 		"healthy":   {func(*Report) {}, nil},
 		"conflict":  {func(r *Report) { r.Views[1].Conflict = "10.0.0.9:7946" }, []string{"NAME two processes use the name bob: one at 10.0.0.2:7946, one at 10.0.0.9:7946"}},
 		"isolated":  {func(r *Report) { r.Views[1].Isolated = true }, []string{"ISOLATED bob receives nothing"}},
-		"two views": {func(r *Report) { r.Views[4].Digest, r.Views[4].Alive = "2", 1 }, []string{"VIEWS members see different clusters: ada, bob, cora and dan see 5 live members; eva see 1 live member"}},
+		"two views": {func(r *Report) { r.Views[4].Digest, r.Views[4].Alive = "2", 1 }, []string{"VIEWS members see different clusters: ada, bob, cora and dan see 5 live members; eva sees 1 live member"}},
 		"a change": {func(r *Report) {
 			r.Views[4].Digest = "2"
 			r.Members[2].Since = r.At.Add(-time.Second)
 		}, []string{"*VIEWS "}},
 		"killed":  {func(r *Report) { r.fail(1, time.Minute, "its process has ended") }, []string{"FAILED bob failed 1 min ago: its process has ended"}},
-		"stopped": {func(r *Report) { r.Silent = []string{"bob"} }, []string{"SILENT bob takes part"}},
+		"stopped": {func(r *Report) { r.Silent = []string{"bob"} }, []string{"SILENT bob is listed as live"}},
 		"an outage": {func(r *Report) {
 			r.fail(1, 61*time.Second, "")
 			r.fail(2, 60*time.Second, "")
@@ -78,10 +78,10 @@ func TestRules(t *testing.T) {
 		"suspect":     {func(r *Report) { r.Members[1].State, r.Members[1].Reason = swim.Suspect, "no response to probes" }, []string{"SUSPECT bob is suspected: no response"}},
 		"a cut link":  {func(r *Report) { r.cut(1, 2) }, []string{"LINK bob and cora do not hear each other (0 of 8 pings answered)"}},
 		"a bad link":  {func(r *Report) { r.cut(1, 2); r.peer(1, 2).Direct, r.peer(2, 1).Direct = 3, 2 }, []string{"LINK bob and cora hardly hear each other (2 of 8"}},
-		"a bad host":  {func(r *Report) { r.cut(1, 0); r.cut(1, 2); r.cut(1, 3) }, []string{"HOST bob and 3 of 4 other members hardly hear each other"}},
+		"a bad host":  {func(r *Report) { r.cut(1, 0); r.cut(1, 2); r.cut(1, 3) }, []string{"HOST pings are lost between bob and 3 of 4 other members"}},
 		"two problems": {
 			func(r *Report) { r.cut(1, 0); r.cut(1, 2); r.cut(1, 3); r.cut(2, 4) },
-			[]string{"HOST bob", "LINK cora and eva"},
+			[]string{"HOST pings are lost between bob", "LINK cora and eva"},
 		},
 		"TCP": {func(r *Report) { r.peer(0, 1).StreamsBlocked, r.peer(2, 1).StreamsBlocked = true, true }, []string{"TCP bob responds to ada and cora over UDP, but not over TCP"}},
 		"a foreign key": {func(r *Report) {
@@ -92,17 +92,17 @@ func TestRules(t *testing.T) {
 			func(r *Report) { r.Views[0].Refusals = []swim.Refusal{{From: "10.0.0.3:7946", Reason: "Refused"}} },
 			[]string{"ADMIT ada refuses cora at 10.0.0.3:7946"},
 		},
-		"missing key":   {func(r *Report) { r.Views[3].Keys = []string{"k0"} }, []string{"KEYS dan and the others have different keys; most have k1"}},
-		"other primary": {func(r *Report) { setKeys(r); r.Views[3].Keys = []string{"k0", "k1"} }, []string{"KEYS dan and the others seal with different keys; most use k1"}},
+		"missing key":   {func(r *Report) { r.Views[3].Keys = []string{"k0"} }, []string{"KEYS the keys are k0 on dan, but k1 on the other 4 members"}},
+		"other primary": {func(r *Report) { setKeys(r); r.Views[3].Keys = []string{"k0", "k1"} }, []string{"KEYS the key that encrypts is k0 on dan, but k1 on the other 4 members"}},
 		"rotation":      {func(r *Report) { r.Views[3].Rotating = "k2" }, []string{"KEYS a rotation to key k2 has not ended"}},
-		"stage":         {func(r *Report) { r.Views[3].Sealing = "accepted" }, []string{"*SEALER dan"}},
+		"stage":         {func(r *Report) { r.Views[3].Sealing = "accepted" }, []string{`*SEALER the stage of encryption is "accepted" on dan, but "required" on`}},
 		"clock":         {func(r *Report) { r.Views[3].Now = r.At.Add(-3 * time.Minute) }, []string{"CLOCK the clocks of dan and ada differ by 3m0s"}},
 		"delayed":       {func(r *Report) { r.Views[3].Delayed = true }, []string{"DELAYED dan was declared failed, and"}},
 		"stalled":       {func(r *Report) { r.Views[3].Stalled, r.Views[3].Health = 0.3, 4 }, []string{"STALLED dan did not run for 30 %"}},
 		"slow":          {func(r *Report) { r.Views[3].Health = 4 }, []string{"SLOW dan"}},
-		"full queue":    {func(r *Report) { r.Views[3].Full = []string{"messages"} }, []string{"QUEUE dan drops input soon: messages over 80 % full"}},
-		"settings":      {func(r *Report) { r.Views[3].Timing.ProbeInterval = time.Minute }, []string{"SETTINGS dan and the others have different values of Timing.ProbeInterval; most have 0s"}},
-		"version":       {func(r *Report) { r.Views[3].Version = "v2" }, []string{"*VERSION dan"}},
+		"full queue":    {func(r *Report) { r.Views[3].Full = []string{"messages"} }, []string{"QUEUE dan is about to drop messages, as these queues are over 80 % full: messages"}},
+		"settings":      {func(r *Report) { r.Views[3].Timing.ProbeInterval = time.Minute }, []string{"SETTINGS Timing.ProbeInterval is 1m0s on dan, but 0s on the other 4 members"}},
+		"version":       {func(r *Report) { r.Views[3].Version = "v2" }, []string{`*VERSION the version of the program is "v2" on dan, but "v1" on`}},
 		"mute":          {func(r *Report) { r.Mute = []string{"eva"} }, []string{"*MUTE eva"}},
 	} {
 		wantFindings(t, name, c.damage, c.want...)
@@ -115,6 +115,7 @@ func wantFindings(t *testing.T, name string, damage func(*Report), want ...strin
 	damage(r)
 	var got []string
 	for _, f := range diagnose(r) {
+		wantGoNames(t, f)
 		text := f.Kind + " " + f.Text
 		if f.Note {
 			text = "*" + text
@@ -147,7 +148,7 @@ func TestOneCauseIsOneFinding(t *testing.T) {
 		}
 		r.Views, r.Silent = r.Views[:4], []string{"eva"}
 	}, "SILENT eva")
-	wantFindings(t, "another preset", func(r *Report) { r.Views[3].Timing = swim.WAN() }, "SETTINGS dan")
+	wantFindings(t, "another preset", func(r *Report) { r.Views[3].Timing = swim.WAN() }, "SETTINGS Timing.ProbeInterval")
 	wantFindings(t, "locked out", func(r *Report) {
 		r.fail(4, time.Minute, "")
 		r.Views[0].Refusals = []swim.Refusal{{From: "10.0.0.5:7946", Reason: "UnknownKey"}}
@@ -155,7 +156,7 @@ func TestOneCauseIsOneFinding(t *testing.T) {
 	wantFindings(t, "a host that loses packets", func(r *Report) {
 		r.cut(0, 3)
 		r.peer(1, 3).Lost, r.peer(3, 2).Lost, r.peer(1, 2).Lost = 1, 2, 1
-	}, "HOST dan")
+	}, "HOST pings are lost between dan")
 	wantFindings(t, "a scanner", func(r *Report) {
 		r.Views[0].Refusals = []swim.Refusal{{From: "10.0.0.9:1", Reason: "OtherVersion"}}
 	}, "*VERSION ")

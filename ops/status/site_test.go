@@ -198,6 +198,7 @@ func (s *site) doctor(id string) (lines []string) {
 	r, err := s.agents[id].status.Examine(s.Context(), 3*time.Second)
 	s.check(err)
 	for _, f := range r.Findings {
+		wantGoNames(s, f)
 		lines = append(lines, map[bool]string{true: "*"}[f.Note]+f.Kind+" "+f.Text+" => "+f.Next)
 	}
 	return lines

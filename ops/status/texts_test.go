@@ -1,8 +1,10 @@
 package status
 
 import (
+	"encoding/json"
 	"errors"
 	"net/http/httptest"
+	"regexp"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -89,11 +91,51 @@ func TestLostPingsGiveNoSize(t *testing.T) {
 	})
 }
 
-func TestEachDifferentSettingHasItsValue(t *testing.T) {
-	wantFindings(t, "another preset", func(r *Report) {
-		for _, v := range r.Views {
-			v.Timing = swim.WAN()
+func TestEachDifferentSettingHasItsValues(t *testing.T) {
+	wantFindings(t, "two fields", func(r *Report) {
+		r.Views[3].Timing = swim.Timing{SuspicionMult: 2, PauseGrace: -1}
+		r.Views[4].Timing.SuspicionMult = 3
+	}, "SETTINGS Timing.SuspicionMult is 2 on dan, 3 on eva, but 0 on the other 3 members; Timing.PauseGrace is off on dan, but 0s on the other 4 members")
+	wantFindings(t, "all differ", func(r *Report) {
+		for i, v := range r.Views {
+			v.Timing.SuspicionMult = i + 1
 		}
-		r.Views[3].Timing = swim.Timing{}
-	}, "SETTINGS dan and the others have different timing; most have Timing.ProbeInterval "+swim.WAN().ProbeInterval.String()+", Timing.")
+	}, "SETTINGS Timing.SuspicionMult is 2 on bob, 3 on cora, 4 on dan, different again on eva, but 1 on ada")
+}
+
+// The view of such a member has the PauseGrace of the member that asks.
+func TestNoValueIsClaimedForAnEarlierVersion(t *testing.T) {
+	wantFindings(t, "three earlier members", func(r *Report) {
+		for i, v := range r.Views {
+			v.Timing.PauseGrace = time.Minute
+			if i == 1 {
+				v.Timing.PauseGrace = time.Second
+			}
+			answer, _ := json.Marshal(v)
+			if i > 1 {
+				answer = regexp.MustCompile(`,"PauseGrace":\d+`).ReplaceAll(answer, nil)
+			}
+			r.noteTiming(v.Name, answer)
+		}
+	}, "SETTINGS Timing.PauseGrace is 1s on bob, but 1m0s on ada")
+}
+
+func TestPausesLeadToPauseGrace(t *testing.T) {
+	r := healthy()
+	r.Views[3].Stalled = 0.3
+	r.fail(1, time.Minute, "its process is paused or hangs")
+	found := diagnose(r)
+	if len(found) != 2 || !strings.Contains(found[0].Next, "Timing.PauseGrace") || !strings.Contains(found[1].Next, "Timing.PauseGrace") {
+		t.Error(found)
+	}
+}
+
+// agentWords matches flags, and commands that the socket of Listen refuses.
+var agentWords = regexp.MustCompile(`[ (]-[a-z]|swim (join|dismiss|reload|keys reload)`)
+
+// wantGoNames fails if the finding of a program has advice for an agent.
+func wantGoNames(t interface{ Errorf(string, ...any) }, f Finding) {
+	if agentWords.MatchString(f.Text + " " + f.Next) {
+		t.Errorf("a program is told: %s; %s", f.Text, f.Next)
+	}
 }

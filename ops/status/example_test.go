@@ -3,6 +3,7 @@ package status_test
 import (
 	"fmt"
 	"io"
+	"log"
 	"net/http"
 	"net/http/httptest"
 
@@ -31,4 +32,21 @@ func ExampleNew() {
 	body, _ := io.ReadAll(response.Body)
 	fmt.Printf("%s: %s", response.Status, body)
 	// Output: 200 OK: ready
+}
+
+// The command "swim doctor -socket /run/myapp/swim.sock" examines the cluster of
+// this program.
+func ExampleStatus_Listen() {
+	queries := query.New(nil)
+	node, err := swim.Start(swim.Config{Delegate: queries.Delegate()})
+	if err != nil {
+		log.Fatal(err)
+	}
+	defer node.Close()
+	socket, err := status.New(node, queries, status.Options{}).Listen("/run/myapp/swim.sock")
+	if err != nil {
+		log.Fatal(err)
+	}
+	defer socket.Close()
+	<-node.Done()
 }

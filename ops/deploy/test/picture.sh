@@ -2,7 +2,7 @@
 # Takes the pictures of the status page for README.md: twelve members, and all that
 # cluster.sh does to them. This takes about a minute.
 . "$(dirname "$0")/lib.sh"
-for tool in nft chromium curl; do
+for tool in nft chromium curl pngquant; do
   command -v "$tool" >/dev/null || { echo "skipped: no $tool"; exit 0; }
 done
 
@@ -22,6 +22,7 @@ complete() {
 }
 eventually 400 complete
 for scheme in light dark; do
-  screenshot "http://127.0.0.1:7980/" "$PWD/docs/images/status-$scheme.png" 960 725 $scheme 1.5
+  screenshot "http://127.0.0.1:7980/" "$PWD/docs/images/status-$scheme.png" 960 755 $scheme 1.5
+  pngquant --force --strip --nofs --ext .png "docs/images/status-$scheme.png"
 done
 ls -s --block-size=K docs/images/status-*.png

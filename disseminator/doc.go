@@ -2,5 +2,5 @@
 // [Piggyback] is the default: the dissemination of SWIM (section 4.1), with
 // bounded memory.
 //
-// A disseminator belongs to one node, which calls it once at a time.
+// A disseminator belongs to one node, which never calls it concurrently.
 package disseminator

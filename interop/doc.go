@@ -2,11 +2,14 @@
 // github.com/hashicorp/memberlist, such as that of Serf, Consul or Alertmanager,
 // without a change of the other members:
 //
-//	t, err := interop.Listen(interop.Config{Bind: "10.0.0.5:7946"})
+//	t, err := interop.Listen(interop.Config{Bind: bind})
 //	if err != nil {
-//		return err
+//		return nil, err
 //	}
-//	node, err := swim.Start(swim.Config{Transport: t, Seeds: []string{"10.0.0.1:7946"}})
+//	return swim.Start(swim.Config{Transport: t, Seeds: seeds})
+//
+// Here bind is an address of this host that the other members reach, such as
+// "10.0.0.5:7946", and seeds are the addresses of some of those members.
 //
 // The [Transport] translates each message to the wire protocol of memberlist
 // v0.7.0 and back. The others see a member like any other: it responds to their

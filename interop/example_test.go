@@ -1,30 +1,41 @@
 package interop_test
 
 import (
+	"context"
 	"fmt"
+	"log"
+	"time"
 
 	"github.com/swim-go/swim"
 	"github.com/swim-go/swim/interop"
 )
 
-// The seed is a member of a memberlist cluster. The node joins it in the
-// background, as soon as it runs.
+// A node joins a cluster with memberlist's protocol.
 func Example() {
-	node, err := joinTheirs("127.0.0.1:7946")
+	// This node stands in for a process that runs memberlist.
+	theirs, err := start("127.0.0.1:0")
 	if err != nil {
-		fmt.Println(err)
-		return
+		log.Fatal(err)
+	}
+	defer theirs.Close()
+
+	node, err := start("127.0.0.1:0", theirs.Local().Addr)
+	if err != nil {
+		log.Fatal(err)
 	}
 	defer node.Close()
-	fmt.Println(len(node.Members(swim.Alive)), "member is alive")
-	// Output: 1 member is alive
+
+	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
+	defer cancel()
+	fmt.Println(node.Ready(ctx), len(node.Members()), "members")
+	// Output: <nil> 2 members
 }
 
-// joinTheirs starts a node in the cluster of a memberlist node.
-func joinTheirs(seed string) (*swim.Node, error) {
-	t, err := interop.Listen(interop.Config{Bind: "127.0.0.1:0"})
+// start starts a node that joins the seeds in the background.
+func start(bind string, seeds ...string) (*swim.Node, error) {
+	t, err := interop.Listen(interop.Config{Bind: bind})
 	if err != nil {
 		return nil, err
 	}
-	return swim.Start(swim.Config{Transport: t, Seeds: []string{seed}})
+	return swim.Start(swim.Config{Transport: t, Seeds: seeds})
 }

@@ -1,19 +1,30 @@
 package memberlist
 
-import "net/http"
-
-// serveStatus serves the status page, if the program has the replace line.
-func serveStatus(mux *http.ServeMux, list any) {
-	if s, ok := list.(interface{ StatusHandler() http.Handler }); ok {
-		mux.Handle("/cluster/", s.StatusHandler()) // any prefix
-	}
-}
+import (
+	"fmt"
+	"io"
+	"log"
+	"net/http"
+	"net/http/httptest"
+)
 
 func ExampleMemberlist_StatusHandler() {
-	list, err := Create(DefaultLocalConfig())
+	config := DefaultLocalConfig()
+	config.BindAddr, config.BindPort, config.LogOutput = "127.0.0.1", 0, io.Discard
+	list, err := Create(config)
 	if err != nil {
-		panic(err)
+		log.Fatal(err)
 	}
 	defer list.Shutdown()
-	serveStatus(http.DefaultServeMux, list)
+
+	// With the type assertion, the program also compiles without the replace line.
+	mux := http.NewServeMux()
+	if s, ok := any(list).(interface{ StatusHandler() http.Handler }); ok {
+		mux.Handle("/cluster/", s.StatusHandler())
+	}
+
+	response := httptest.NewRecorder()
+	mux.ServeHTTP(response, httptest.NewRequest("GET", "/cluster/livez", nil))
+	fmt.Println(response.Code)
+	// Output: 200
 }

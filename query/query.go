@@ -1,12 +1,17 @@
 // Package query sends a question to all members, or some, and collects the
 // answers.
 //
+// Each member registers a function for the question, and gives the delegate to
+// its node before the node starts:
+//
 //	q := query.New(nil)
 //	q.Handle("version", func(ctx context.Context, from swim.Member, payload []byte) ([]byte, error) {
 //		return []byte("1.2"), nil
 //	})
-//	node, err := swim.Start(swim.Config{Delegate: q.Delegate()})
-//	...
+//	cfg.Delegate = q.Delegate()
+//
+// Then any member can ask:
+//
 //	for answer := range q.Ask(ctx, "version", nil, query.Tagged("role", "db")) {
 //		fmt.Println(answer.From.Name, string(answer.Payload), answer.Err)
 //	}
@@ -19,8 +24,9 @@
 //
 // All members that are asked need this package. A payload has at most 64 KiB,
 // an answer 1023 KiB, and a name 64 bytes. A node asks at most 256 questions at
-// a time. It answers up to 64 of one member and 256 in all; the busier it is,
-// the fewer of each member, so that none can keep the others out.
+// a time. It works on up to 64 questions of one member, and on 256 in all. A
+// busy node accepts fewer questions of each member, so that one member cannot
+// keep the others out.
 package query
 
 import (

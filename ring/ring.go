@@ -1,7 +1,9 @@
 // Package ring assigns keys to members by consistent hashing.
 //
 //	r := ring.Follow(ctx, node, ring.Options{})
-//	owner, ok := r.Snapshot().Owner("user/1")
+//	if owner, ok := r.Snapshot().Owner("user/1"); ok {
+//		fmt.Println("user/1 belongs to", owner.Name)
+//	}
 //
 // Nodes with the same view of the cluster have the same ring. Views differ for
 // a moment after each change, so the owner of a key does not hold a lock.

@@ -9,6 +9,6 @@
 // embedding type also needs the methods Neighbours and NeighbourGossip of
 // swim.MemberSelector, or the node does not use its neighbour on the ring.
 //
-// A selector belongs to one node, which calls it once at a time. The same
+// A selector belongs to one node, which never calls it concurrently. The same
 // calls with the same random numbers choose the same members.
 package selector

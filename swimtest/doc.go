@@ -3,7 +3,7 @@
 //
 // # Clusters
 //
-//	func TestFailover(t *testing.T) {
+//	func TestFailure(t *testing.T) {
 //		synctest.Test(t, func(t *testing.T) {
 //			c := swimtest.NewCluster(t, 3, nil)
 //			c.Kill(2)
@@ -41,12 +41,11 @@
 //
 // [Compare] logs a table of your layer beside the default: the time until all
 // members know of a change, a kill and a vanished host, the bytes that they
-// send, and false failures.
+// send, and false failures. The table shows only with go test -v:
 //
-//	func TestCompare(t *testing.T) {
-//		swimtest.Compare(t, 32, map[string]func(int, *swim.Config){
-//			"json": func(_ int, cfg *swim.Config) { cfg.Codec = jsonCodec{} },
-//		})
+//	variant := func(_ int, cfg *swim.Config) { cfg.Codec = jsonCodec{} }
+//	if testing.Verbose() {
+//		swimtest.Compare(t, 32, map[string]func(int, *swim.Config){"json": variant})
 //	}
 //
 // [Cluster.Measure] returns the same figures for one cluster, so that a test

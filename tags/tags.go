@@ -1,11 +1,15 @@
 // Package tags stores key-value pairs in the metadata of a member: its role,
-// its zone, its version.
+// its zone, its version. A node announces its tags in swim.Config.Meta:
 //
-//	node, err := swim.Start(swim.Config{Meta: tags.Encode(map[string]string{"role": "db"})})
-//	...
+//	cfg.Meta = tags.Encode(map[string]string{"role": "db"})
+//
+// Every node can then select members by their tags:
+//
 //	for m := range node.All() {
 //		if tags.Get(m.Meta, "role") == "db" {
-//			...
+//			fmt.Println(m.Name, "is a database")
+//		}
+//	}
 //
 // Tags are text in the form of a URL query, such as "role=db&zone=eu-1", so
 // they can be read in logs and JSON and by programs in other languages. A tag

@@ -1,7 +1,8 @@
 // Package gomsgpack provides a codec that is built on
-// github.com/hashicorp/go-msgpack/v2:
+// github.com/hashicorp/go-msgpack/v2. To use it, set the Codec of a
+// swim.Config:
 //
-//	node, err := swim.Start(swim.Config{Codec: gomsgpack.Codec{}})
+//	cfg.Codec = gomsgpack.Codec{}
 //
 // It writes the same bytes as [codec.Msgpack] and accepts the same data, so the
 // two share a cluster. It is slower and allocates, as BenchmarkCodecs of package

@@ -19,9 +19,10 @@ func TestContract(t *testing.T) {
 }
 
 func TestAnotherKeyDoesNotOpen(t *testing.T) {
-	key := newKey()
-	sealed, _ := (&fipsSealer{Keys: [][]byte{newKey()}}).Seal(nil, []byte("hello"), nil)
-	if _, err := (&fipsSealer{Keys: [][]byte{key}}).Open(nil, sealed, nil); err == nil {
+	sealerWith := func(key []byte) swim.Sealer { return &fipsSealer{Keys: [][]byte{key}} }
+	key, otherKey := newKey(), newKey()
+	sealed, _ := sealerWith(otherKey).Seal(nil, []byte("hello"), nil)
+	if _, err := sealerWith(key).Open(nil, sealed, nil); err == nil {
 		t.Error("a message of another key opens")
 	}
 }

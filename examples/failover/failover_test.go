@@ -8,6 +8,17 @@ import (
 	"github.com/swim-go/swim/swimtest"
 )
 
+func TestFailure(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := swimtest.NewCluster(t, 3, nil)
+		c.Kill(2)
+		c.AwaitMembers()
+		if m, _ := c.Nodes[0].Member("node-2"); m.State != swim.Failed {
+			t.Errorf("node-2 is %v, want failed", m.State)
+		}
+	})
+}
+
 // The first member alive leads.
 func leader(n *swim.Node) string { return n.Members(swim.Alive)[0].Name }
 
@@ -20,7 +31,7 @@ func TestFailover(t *testing.T) {
 		c.Vanish(0)
 		c.AwaitMembers()
 		if got := leader(c.Nodes[2]); got != "node-1" {
-			t.Errorf("after a crash the leader is %s, want node-1", got)
+			t.Errorf("after node-0 has vanished, the leader is %s, want node-1", got)
 		}
 	})
 }

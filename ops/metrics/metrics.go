@@ -1,6 +1,6 @@
 // Package metrics has the counters of a node as metrics for Prometheus:
 //
-//	http.Handle("/metrics", metrics.Handler(node))
+//	mux.Handle("/metrics", metrics.Handler(node))
 //
 // It needs no other module. If your program exports metrics with client_golang,
 // use the collector of the module github.com/swim-go/swim/ops/prom instead; the

@@ -1,6 +1,6 @@
 // Package prom collects the metrics of a node for client_golang:
 //
-//	prometheus.MustRegister(prom.New(node))
+//	registry.MustRegister(prom.New(node))
 //
 // They are those of package ops/metrics. It is a module of its own, so that
 // programs without client_golang do not depend on it.

@@ -13,17 +13,22 @@ import (
 )
 
 func ExampleNew() {
+	cfg, mux := swim.Config{Bind: "127.0.0.1:0"}, http.NewServeMux()
+
 	queries := query.New(nil)
-	node, err := swim.Start(swim.Config{Bind: "127.0.0.1:0", Delegate: queries.Delegate()})
+	cfg.Delegate = queries.Delegate()
+	node, err := swim.Start(cfg)
 	if err != nil {
-		fmt.Println(err)
-		return
+		log.Fatal(err)
 	}
 	defer node.Close()
-	server := httptest.NewServer(status.New(node, queries, status.Options{}).Handler())
+	s := status.New(node, queries, status.Options{Prefix: "/swim"})
+	mux.Handle("/swim/", s.Handler())
+
+	server := httptest.NewServer(mux)
 	defer server.Close()
 
-	response, err := http.Get(server.URL + "/readyz")
+	response, err := http.Get(server.URL + "/swim/readyz")
 	if err != nil {
 		fmt.Println(err)
 		return

@@ -2,10 +2,14 @@
 // the member, link or key that is wrong:
 //
 //	queries := query.New(nil)
-//	node, err := swim.Start(swim.Config{Delegate: queries.Delegate()})
-//	...
+//	cfg.Delegate = queries.Delegate()
+//	node, err := swim.Start(cfg)
+//	if err != nil {
+//		log.Fatal(err)
+//	}
+//	defer node.Close()
 //	s := status.New(node, queries, status.Options{Prefix: "/swim"})
-//	http.Handle("/swim/", s.Handler())
+//	mux.Handle("/swim/", s.Handler())
 //
 // The handler only reads. Serve it where your operators reach it and others do
 // not, since it shows names, addresses and tags.
@@ -19,10 +23,11 @@
 //	GET /readyz      200 since the node was ready for the first time, until it leaves
 //	GET /metrics     the metrics of package ops/metrics
 //
-// The members that should answer need this package too.
+// A member reports its view only if its program also calls [New].
 //
 // A node with the transport of package interop needs no queries: pass nil to
-// [New]. Members that run memberlist are listed as mute.
+// [New]. Members that run memberlist cannot report their view, so the report
+// lists them in [Report.Mute].
 package status
 
 import (

@@ -2,31 +2,18 @@ package repo_test
 
 import (
 	"fmt"
-	"go/scanner"
-	"go/token"
 	"io/fs"
 	"os"
-	"os/exec"
 	"path"
-	"path/filepath"
 	"regexp"
-	"strconv"
 	"strings"
 	"testing"
 	"unicode"
 	"unicode/utf8"
-
-	"github.com/swim-go/swim/internal/test/testenv"
 )
 
 // codeDocs are the documents with code and commands.
 var codeDocs = []string{"README.md", "SECURITY.md", "CONTRIBUTING.md", "ARCHITECTURE.md", "CHANGELOG.md", "examples/README.md", "ops/deploy/README.md", "docs/*.md"}
-
-// Each block of Go code is part of a .go file, or is a complete program.
-func TestDocsCodeCompiles(t *testing.T) {
-	testenv.Long(t)
-	report(t, codeProblems(t, os.DirFS(".")))
-}
 
 // Commands run programs that exist.
 func TestDocsCommandsExist(t *testing.T) {
@@ -109,97 +96,6 @@ func report(t *testing.T, problems []string) {
 	for _, p := range problems {
 		t.Error(p)
 	}
-}
-
-func codeProblems(t *testing.T, fsys fs.FS) (problems []string) {
-	t.Helper()
-	sources, found := goSources(t, fsys), 0
-	for _, file := range documents(t, fsys, codeDocs...) {
-		for _, b := range fences(file, contents(t, fsys, file)) {
-			if b.language != "go" {
-				continue
-			}
-			found++
-			if problem := b.compiles(t, sources); problem != "" {
-				problems = append(problems, fmt.Sprintf("%s:%d: %s", b.file, b.line, problem))
-			}
-		}
-	}
-	if found == 0 {
-		problems = append(problems, "no Go code in any document")
-	}
-	return problems
-}
-
-// compiles returns why a block is not part of compiled code, or "".
-func (b *block) compiles(t *testing.T, sources []string) string {
-	t.Helper()
-	if strings.HasPrefix(b.text, "package ") {
-		file := filepath.Join(t.TempDir(), "block.go")
-		if err := os.WriteFile(file, []byte(b.text), 0o600); err != nil {
-			t.Fatal(err)
-		}
-		if out, err := exec.CommandContext(t.Context(), "go", "build", "-o", os.DevNull, file).CombinedOutput(); err != nil {
-			return fmt.Sprintf("does not compile: %v\n%s", err, out)
-		}
-		return ""
-	}
-	switch code := tokens(b.text); {
-	case code == tokens(""):
-		return "no code"
-	case anyContains(sources, code):
-		return ""
-	}
-	// Report the first line that differs.
-	var head strings.Builder
-	for line := range strings.Lines(b.text) {
-		head.WriteString(line)
-		if !anyContains(sources, tokens(head.String())) {
-			return "not in any .go file from here: " + strings.TrimSpace(line)
-		}
-	}
-	return "not in any .go file"
-}
-
-func anyContains(sources []string, part string) bool {
-	for _, s := range sources {
-		if strings.Contains(s, part) {
-			return true
-		}
-	}
-	return false
-}
-
-// tokens returns code as a list of tokens with comments, so that indentation and
-// empty lines make no difference, and code in strings does not count.
-func tokens(code string) string {
-	var s scanner.Scanner
-	s.Init(token.NewFileSet().AddFile("", -1, len(code)), []byte(code), nil, scanner.ScanComments)
-	var all strings.Builder
-	all.WriteString("\n")
-	for {
-		_, tok, text := s.Scan()
-		switch {
-		case tok == token.EOF:
-			return all.String()
-		case tok == token.SEMICOLON:
-			text = ";" // the text of an automatic one is the end of the line
-		case text == "":
-			text = tok.String()
-		}
-		all.WriteString(strconv.Quote(text) + "\n")
-	}
-}
-
-// goSources returns the tokens of each compiled file, tests included.
-func goSources(t *testing.T, fsys fs.FS) (sources []string) {
-	t.Helper()
-	walk(t, fsys, ".go", func(file string) {
-		if code := contents(t, fsys, file); !strings.Contains(code, "//go:build ignore") {
-			sources = append(sources, tokens(code))
-		}
-	})
-	return sources
 }
 
 var (

@@ -23,6 +23,9 @@ import (
 // TestExamples runs. Go does not run an Example without an Output comment, so
 // such an Example is an error. Staticcheck finds helpers that no test calls.
 func TestDocsCodeIsRun(t *testing.T) {
+	// The cache of go test does not see the Chdir of TestMain. Without this
+	// call it watches the wrong files, and repeats a pass after a page changed.
+	t.Chdir(".")
 	problems, found := codeProblems(t, os.DirFS("."))
 	report(t, problems)
 	if found < 30 {

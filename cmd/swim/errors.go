@@ -65,8 +65,9 @@ var replacements = sync.OnceValues(func() (map[string]string, []string) {
 })
 
 // inFlags returns a message of the library with the flags of the agent in place
-// of Go names. It leaves the values in the message alone: text in double quotes,
-// and parts of longer words or paths.
+// of Go names, and without the prefix "swim:" of each wrapped error. It leaves
+// the values in the message alone: text in double quotes, and parts of longer
+// words or paths.
 func inFlags(text string) string {
 	var out strings.Builder
 	done := 0
@@ -75,6 +76,10 @@ func inFlags(text string) string {
 		case text[at] == '"':
 			quoted, _ := strconv.QuotedPrefix(text[at:])
 			at += max(len(quoted)-1, 0)
+		case strings.HasPrefix(text[at:], ": swim: "):
+			out.WriteString(text[done:at])
+			done = at + len(": swim")
+			at = done - 1
 		case at == 0 || strings.IndexByte(" \n(", text[at-1]) >= 0 || strings.IndexByte(",;.", text[at]) >= 0:
 			if word, flags := firstWord(text[at:]); word != "" {
 				out.WriteString(text[done:at] + flags)

@@ -93,6 +93,7 @@ func TestInFlags(t *testing.T) {
 		`"a b" looks so; split it, for example with strings.Fields(s)`:        `"a b" looks so; put commas between them`,
 		"another -name (Config.Name), Config.Seeds (-seeds) or (-bind)":       "another -name, -seeds or (-bind)",
 		`"a \" Config.Name b" has Config.Name`:                                `"a \" Config.Name b" has -name`,
+		`swim: a: swim: swim: set Config.Bind, not ": swim: "`:                `swim: a: set -bind, not ": swim: "`,
 		"open /etc/Config.Seeds: Config.Seeds.txt, Config.Names, Members":     "",
 	} {
 		if want == "" {

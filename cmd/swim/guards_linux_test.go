@@ -2,6 +2,7 @@ package main
 
 import (
 	"cmp"
+	"encoding/json"
 	"fmt"
 	"io"
 	"log/slog"
@@ -153,5 +154,21 @@ func TestOverloadFitsThePod(t *testing.T) {
 	}
 	if log := p.Stderr.(*testenv.Log).String(); !strings.Contains(log, "exceed a limit") || strings.Contains(log, "declared") || strings.Contains(log, "panic") {
 		t.Error(log)
+	}
+}
+
+// A client in another language shows the errors of the socket as they are.
+func TestResponsesNameFlags(t *testing.T) {
+	t.Parallel()
+	p := newAgentProcess(t)
+	p.start()
+	p.awaitStart()
+	client := (&call{socket: filepath.Join(p.Dir, "s")}).connect()
+	response, err := client.Post("http://agent/v1/join", "", strings.NewReader(`{"seeds": ["a b"]}`))
+	succeed(t, err)
+	defer func() { _ = response.Body.Close() }()
+	var failure struct{ Error string }
+	if err := json.NewDecoder(response.Body).Decode(&failure); err != nil || !strings.HasSuffix(failure.Error, "put commas between them") {
+		t.Errorf("%q, %v", failure.Error, err)
 	}
 }

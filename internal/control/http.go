@@ -116,8 +116,10 @@ func (m *Mux) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 func Handle[T, R any](mux *Mux, pattern string, do func(context.Context, *T) (R, error)) {
 	HandleLines(mux, pattern, func(ctx context.Context, request *T, w http.ResponseWriter) error {
 		value, err := do(ctx, request)
-		Respond(w, value, err)
-		return nil
+		if err == nil {
+			Respond(w, value, nil)
+		}
+		return err
 	})
 }
 
@@ -132,7 +134,7 @@ func HandleLines[T any](mux *Mux, pattern string, do func(context.Context, *T, h
 			err = do(r.Context(), request, w)
 		}
 		if err != nil {
-			Respond(w, nil, err)
+			Respond(w, nil, Errorf(statusOf(err), "%s", InFlags(r.Context(), err.Error())))
 		}
 	})
 }

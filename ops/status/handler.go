@@ -153,7 +153,7 @@ func (s *Status) serveReady(w http.ResponseWriter, r *http.Request) {
 	}
 	gone := s.node.Local().State == swim.Left || s.node.Err() != nil
 	if err != nil && (now || gone || !s.ready.Load()) {
-		unavailable(w, strings.TrimSuffix(err.Error(), ": "+context.Canceled.Error()))
+		unavailable(w, control.InFlags(r.Context(), strings.TrimSuffix(err.Error(), ": "+context.Canceled.Error())))
 		return
 	}
 	_, _ = w.Write([]byte("ready\n"))

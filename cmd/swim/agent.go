@@ -30,6 +30,8 @@ const gcPercent = 25
 
 func agentCommand(c *call) func(context.Context, []string) error {
 	o := newOptions(c.flags)
+	c.details = "\nThe defaults of -bind and of the timing follow -preset. Use the same timing and limits on all members.\n"
+	describeAgentFlags(c.flags)
 	return func(ctx context.Context, args []string) error {
 		if err := o.load(args); err != nil {
 			return err

@@ -158,7 +158,8 @@ func (o *options) reviewBareText(s setting) {
 		remedy = fmt.Sprintf("the flag is no switch, so its value is the text %q; remove the field, or %s", s.value, remedy)
 	case err == nil && fmt.Sprint(number) != s.value:
 		// Members of the first release have the other name for the cluster.
-		remedy += fmt.Sprintf(`; agents of de911cb read %s as "%v", so write %q: "%[2]v" to keep their value`, s.value, number, s.name)
+		remedy += fmt.Sprintf(`; agents of the first release read %s as "%v", so write %q: "%[2]v" to keep their value; see CHANGELOG.md`,
+			s.value, number, s.name)
 	}
 	o.warn(s.name, "a setting is no string: it is taken as it is written", remedy)
 }

@@ -42,10 +42,10 @@ type options struct {
 func newOptions(f *flag.FlagSet) *options {
 	o := &options{tags: make(pairs), handlerTimeout: script.DefaultTimeout}
 	f.StringVar(&o.file, "config", "", "JSON `file` with flags, such as {\"preset\": \"lan\", \"tag\": [\"role=db\"]}")
-	f.StringVar(&o.preset, "preset", "local", "local: reachable on this host alone; lan: on all interfaces; wan: the same with the timing for round trips of 50 ms and more; fast: the same with the timing that finds a vanished host within a second")
-	f.StringVar(&o.name, "name", "", "unique `name` of this member; default: the host name and port, or the first DNS name in -tls-cert")
-	f.StringVar(&o.cluster, "cluster", "", "`name` of the cluster; others are ignored")
-	f.StringVar(&o.bind, "bind", "", "`address` to listen on, with port 7946 unless it has one; the default depends on the preset")
+	f.StringVar(&o.preset, "preset", "local", "local: listen on the loopback interface; lan: listen on all interfaces; wan: as lan, with the timing for round trips of 300 ms to 1 s; fast: as lan, with the timing that finds a vanished host on a local network within a second")
+	f.StringVar(&o.name, "name", "", "unique `name` of this member")
+	f.StringVar(&o.cluster, "cluster", "", "`name` of the cluster; members of other clusters are ignored")
+	f.StringVar(&o.bind, "bind", "", "`address` to listen on, with port 7946 unless it has one")
 	f.StringVar(&o.advertise, "advertise", "", "`address` at which others reach this member")
 	f.Var(&o.seeds, "seeds", "`members` to join, with commas between: ADDRESS, dns:NAME, and one of srv:NAME, file:PATH and lan, which finds members on the local network; can be given more than once")
 	f.Var((*integer)(&o.minMembers), "min-members", "`number` of live members that readiness waits for; set 1 if this member may be the first")
@@ -57,7 +57,7 @@ func newOptions(f *flag.FlagSet) *options {
 	f.StringVar(&o.tlsCA, "tls-ca", "", "PEM `file` with the authorities of the cluster, for -transport tls")
 	f.StringVar(&o.snapshot, "snapshot", "", "`file` that keeps the known members across restarts")
 	f.StringVar(&o.http, "http", "", "`address` for the status page, health checks and metrics; nothing can be changed there")
-	f.Var(&o.httpHosts, "http-hosts", "`hosts` by which clients reach -http, as names or IP addresses with commas between; all others are refused. Default: any")
+	f.Var(&o.httpHosts, "http-hosts", "`hosts` by which clients reach -http, as names or IP addresses with commas between; all others are refused")
 	f.StringVar(&o.log, "log", "text", "`format` of the log: text or json")
 	f.Var((*logLevel)(&o.logLevel), "log-level", "lowest `level` in the log: debug, info, warn or error")
 	f.StringVar(&o.onEvent, "on-event", "", "`program` that reads one JSON event on each line of its standard input")
@@ -66,6 +66,29 @@ func newOptions(f *flag.FlagSet) *options {
 	addTunings(f, &o.tuned)
 	o.record(f)
 	return o
+}
+
+// defaultsInWords has the defaults that are not the initial value of their flag.
+var defaultsInWords = map[string]string{
+	"name":        "the host name and port, or the first DNS name in -tls-cert",
+	"bind":        "127.0.0.1:7946, or a free port if that is taken; :7946 with any -preset but local",
+	"advertise":   "the address of -bind, or an address of this host if -bind is all interfaces",
+	"min-members": "2 if there are seeds other than this member, otherwise 1",
+	"http-hosts":  "any host",
+	"socket":      "$SWIM_SOCKET, else /run/swim/swim.sock if its folder exists, else $XDG_RUNTIME_DIR/swim.sock, else ~/.swim.sock",
+	"json":        "false",
+}
+
+// describeAgentFlags gives each flag its default in the help, and explains the
+// flags that the agent shares with the other commands. It changes no value.
+func describeAgentFlags(f *flag.FlagSet) {
+	f.Lookup("socket").Usage = "Unix `socket` on which the agent serves the other commands"
+	f.Lookup("json").Usage = "print the error that ends the agent as JSON; for the log, use -log json"
+	f.Lookup("timeout").Usage = "no effect on the agent; it is the `time` after which the other commands give up"
+	for _, t := range tunings {
+		f.Lookup(t.flag).DefValue = t.defaults()
+	}
+	f.VisitAll(func(f *flag.Flag) { f.DefValue = cmp.Or(defaultsInWords[f.Name], f.DefValue, "none") })
 }
 
 // config returns a valid configuration of the node without its Transport,
@@ -78,7 +101,7 @@ func (o *options) config(log *slog.Logger) (swim.Config, error) {
 	switch o.preset {
 	case "local":
 	case "lan", "wan", "fast":
-		cfg.Timing = map[string]swim.Timing{"wan": swim.WAN(), "fast": swim.Fast()}[o.preset]
+		cfg.Timing = presetTimings[o.preset]
 		cfg.Bind = cmp.Or(cfg.Bind, ":7946")
 	default:
 		return cfg, usageError{fmt.Sprintf("-preset %s is not one of local, lan, wan, fast", o.preset)}

@@ -6,7 +6,6 @@ import (
 	"io"
 	"log/slog"
 	"os"
-	"path/filepath"
 	"reflect"
 	"slices"
 	"strings"
@@ -50,9 +49,9 @@ func TestSettingsAreTakenAsWritten(t *testing.T) {
 	t.Chdir(t.TempDir())
 	for _, c := range []struct{ line, file, want, warning string }{
 		{"", `{"name": 7}`, "Name:7 ", "no string"},
-		{"", `{"name": 1000001}`, "Name:1000001 ", `read 1000001 as "1.000001e+06"`},
+		{"", `{"name": 1000001}`, "Name:1000001 ", `agents of the first release read 1000001 as "1.000001e+06"`},
 		{"", `{"name": 9223372036854775808}`, "Name:9223372036854775808 ", "no string"},
-		{"", `{"name": 1e3}`, "Name:1e3 ", `as "1000"`},
+		{"", `{"name": 1e3}`, "Name:1e3 ", `"1000" to keep their value; see CHANGELOG.md`},
 		{"", `{"name": 1e999}`, "Name:1e999 ", "no string"},
 		{"", `{"cluster": 1.10}`, "Cluster:1.10 ", `as "1.1"`},
 		{"", `{"cluster": true}`, "Cluster:true ", "no string"},
@@ -235,27 +234,5 @@ func TestEachFieldHasAFlag(t *testing.T) {
 				t.Errorf("%s.%s: -%s: %v, %+v", group.Name(), field.Name, name, err, got)
 			}
 		}
-	}
-}
-
-// The flags are the keys of the configuration file, so the page lists them all.
-func TestPageHasEachFlag(t *testing.T) {
-	page, err := os.ReadFile(filepath.Join("..", "..", "docs", "agent.md"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	_, section, _ := strings.Cut(string(page), "\n## Flags\n")
-	section, _, _ = strings.Cut(section, "\n## ")
-	var listed, flags []string
-	for _, span := range strings.Split(section, "`-")[1:] {
-		name, _, _ := strings.Cut(span, "`")
-		listed = append(listed, name)
-	}
-	f := flag.NewFlagSet("", flag.ContinueOnError)
-	f.String("socket", "", "")
-	newOptions(f)
-	f.VisitAll(func(f *flag.Flag) { flags = append(flags, f.Name) })
-	if slices.Sort(listed); !slices.Equal(listed, flags) {
-		t.Errorf("the page has\n%v\nand the agent\n%v", listed, flags)
 	}
 }

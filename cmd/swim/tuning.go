@@ -2,11 +2,13 @@ package main
 
 import (
 	"flag"
+	"fmt"
 	"reflect"
 	"strings"
 	"time"
 
 	"github.com/swim-go/swim"
+	"github.com/swim-go/swim/internal/core"
 )
 
 // tuning is the flag for a field of swim.Timing or swim.Limits.
@@ -14,29 +16,61 @@ type tuning struct{ field, flag, usage string }
 
 var tunings = []tuning{
 	{"Timing.ProbeInterval", "probe-interval", "`time` between two probes"},
-	{"Timing.ProbeTimeout", "probe-timeout", "`time` after which a probe is repeated through other members"},
+	{"Timing.ProbeTimeout", "probe-timeout", "`time` after which a probe is repeated through other members; keep it above the longest round trip. With the presets local and lan, the default is at most half of -probe-interval"},
 	{"Timing.IndirectProbes", "indirect-probes", "`number` of members that repeat a probe, or -1 for none"},
 	{"Timing.GossipInterval", "gossip-interval", "`time` between two packets of updates, or -1 for off"},
 	{"Timing.GossipFanout", "gossip-fanout", "`number` of members that each packet of updates goes to"},
 	{"Timing.RetransmitMult", "retransmit-mult", "`factor` for how often an update is sent; increase it for lossy networks"},
-	{"Timing.SuspicionMult", "suspicion-mult", "`factor` for the time that a suspect has to respond; increase it for slow hosts"},
-	{"Timing.ReturnDelay", "return-delay", "`time` before a member returns that was declared failed repeatedly, or -1 for none"},
+	{"Timing.SuspicionMult", "suspicion-mult", "`factor` for the time that a suspect has to respond; increase it if virtual machines pause, or if healthy members fail on overloaded hosts"},
+	{"Timing.ReturnDelay", "return-delay", "`time` that this member waits before it returns, after it was declared failed repeatedly, or -1 for none"},
 	{"Timing.ReconnectInterval", "reconnect-interval", "`time` between two attempts to reach failed members, or -1 for off"},
-	{"Timing.SyncInterval", "sync-interval", "`time` between two comparisons of the member list, or -1 for off"},
+	{"Timing.SyncInterval", "sync-interval", "`time` between two comparisons of the member list, or -1 for off; only these comparisons find all updates that gossip missed"},
 	{"Timing.SeedInterval", "seed-interval", "`time` between two look-ups of the seeds, or -1 for off"},
 	{"Timing.ForgetAfter", "forget-after", "`time` for which failed and departed members are listed"},
-	{"Timing.DisableCrashDetection", "disable-crash-detection", "keep no idle connections that show the end of a process at once"},
-	{"Timing.PauseGrace", "pause-grace", "longest `time` that a process can pause without failing, or -1 for none"},
+	{"Timing.DisableCrashDetection", "disable-crash-detection", "do not keep the idle connections by which members notice a crash at once"},
+	{"Timing.PauseGrace", "pause-grace", "longest `time` that a process can pause without failing, or -1 for none; it does not cover a paused virtual machine"},
 	{"Limits.PacketBytes", "packet-bytes", "maximum `bytes` of a packet; in a tunnel, its MTU minus 48"},
-	{"Limits.StreamBytes", "stream-bytes", "maximum `bytes` of a message over a stream"},
-	{"Limits.PayloadBytes", "payload-bytes", "maximum `bytes` of a broadcast or a query"},
-	{"Limits.BroadcastBytes", "broadcast-bytes", "`bytes` of memory for broadcasts"},
+	{"Limits.StreamBytes", "stream-bytes", "maximum `bytes` of a message over a stream; the list of all members has to fit"},
+	{"Limits.PayloadBytes", "payload-bytes", "maximum `bytes` of a broadcast, a query or an answer"},
+	{"Limits.BroadcastBytes", "broadcast-bytes", "`bytes` of memory for broadcasts that are queued, or kept for members that missed them"},
 	{"Limits.Members", "max-members", "maximum `number` of members, including failed and departed ones"},
 	{"Limits.Streams", "max-streams", "maximum `number` of streams at a time in each direction"},
 	{"Limits.StreamTimeout", "stream-timeout", "maximum `time` of a stream"},
 	{"Limits.MemberRate", "member-rate", "maximum `number` of packets a second from each member, or -1 for no limit"},
-	{"Limits.SourceRate", "source-rate", "maximum `number` of packets a second from each other host, or -1 for no limit"},
-	{"Limits.StreamRate", "stream-rate", "maximum `number` of streams a second from each host, or -1 for no limit"},
+	{"Limits.SourceRate", "source-rate", "maximum `number` of packets a second from each host that is not known to be a member, or -1 for no limit"},
+	{"Limits.StreamRate", "stream-rate", "maximum `number` of streams a second from each unknown host, or -1 for no limit; a host with a member gets four times as many"},
+}
+
+// presetTimings has the presets that change the timing of the library.
+var presetTimings = map[string]swim.Timing{"wan": swim.WAN(), "fast": swim.Fast()}
+
+// libraryDefaults has the values that the library gives to zero fields. Only the
+// help uses them. The library does not export its default limits, so a test
+// compares these with the limits of a running node.
+var libraryDefaults = swim.Config{
+	Timing: swim.Timing(core.LAN().Timing),
+	Limits: swim.Limits{
+		PacketBytes: 1400, StreamBytes: 16 << 20, PayloadBytes: 1 << 20, BroadcastBytes: 8 << 20, Members: 1 << 16,
+		Streams: 64, StreamTimeout: 10 * time.Second, MemberRate: 5000, SourceRate: 1000, StreamRate: 500,
+	},
+}
+
+// defaults returns the default for the help, followed by the value under each
+// preset that changes it.
+func (t tuning) defaults() string {
+	usual := t.format(&libraryDefaults)
+	text := usual
+	for _, preset := range []string{"wan", "fast"} {
+		if value := t.format(&swim.Config{Timing: presetTimings[preset], Limits: libraryDefaults.Limits}); value != usual {
+			text += fmt.Sprintf("; %s with -preset %s", value, preset)
+		}
+	}
+	return text
+}
+
+// format returns the field in cfg as a user writes it: 1h, not 1h0m0s.
+func (t tuning) format(cfg *swim.Config) string {
+	return strings.NewReplacer("h0m0s", "h", "m0s", "m").Replace(fmt.Sprint(t.in(cfg)))
 }
 
 // in returns the field in cfg.

@@ -19,7 +19,7 @@ type Member struct {
 	Addr string `json:"addr"`
 	// Meta is the metadata that the member announces; see package tags.
 	Meta string `json:"meta,omitempty"`
-	// State says whether the member takes part.
+	// State says whether the member is alive, suspect, failed or has left.
 	State State `json:"state"`
 	// Epoch identifies the process. It grows each time the member is
 	// restarted.
@@ -31,7 +31,8 @@ type Member struct {
 type State uint8
 
 const (
-	// Alive members take part.
+	// Alive members take part in the cluster. Together with the Suspect
+	// members, they are called live.
 	Alive State = iota + 1
 	// Suspect members did not respond to a probe. They still take part, and
 	// have a few seconds to prove that they are alive.

@@ -8,6 +8,8 @@
 //	go run ./papers -run E7 -recv 1ms   with this cost of each message at its receiver
 //	go run ./papers -own -run E7,E8,E9  swim alone, to try a change of the protocol
 //	go run ./papers -largest 2000       without the clusters that need gigabytes
+//	go run ./papers -largest 20000 -run E20
+//	                                    the load by size, with 16 GB of memory
 //	go run ./papers -quick              small grids and clusters, in about two minutes
 package main
 
@@ -68,12 +70,16 @@ func (b *bench) takes(f family) time.Duration {
 	return pick(b, f.quick, f.full)
 }
 
-// memoryLimit is the memory limit of the runtime, enough for the largest cluster. Near
-// it the garbage collector runs more often.
-const memoryLimit = 7 << 30
+// memoryLimit returns the memory limit of the runtime, enough for the largest
+// cluster. Near it the garbage collector runs more often.
+func memoryLimit(largest int) int64 {
+	if largest > 10000 {
+		return 15 << 30
+	}
+	return 7 << 30
+}
 
 func main() {
-	debug.SetMemoryLimit(memoryLimit)
 	reps := flag.Int("reps", 1, "repetitions of each point of Lifeguard's grids; the paper has 10")
 	thin := flag.Int("thin", 1, "take only each such interval of Lifeguard's Interval grid, and 1/thin of the time")
 	own := flag.Bool("own", false, "run only swim in Lifeguard's grids, not the configurations of the paper")
@@ -84,6 +90,7 @@ func main() {
 		names = append(names, f.names...)
 	}
 	o := report.Parse(names...)
+	debug.SetMemoryLimit(memoryLimit(*largest))
 	b := &bench{Options: o, Report: report.New(o), reps: max(*reps, 1), thin: max(*thin, 1), largest: *largest, own: *own, receive: *receive}
 	defer b.Progress.Stop()
 	for f := range progress.Parts(b.Progress, families, b.takes) {

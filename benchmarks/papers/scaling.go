@@ -25,7 +25,7 @@ func scaling(b *bench) {
 	b.Note("rounds of gossip, and for detection the minimum of Lifeguard: a timeout of α·log10(n)·1 s, a period of 1 s and a mean wait of 1.02 s.")
 	b.Note("The speed is virtual time divided by CPU time, with garbage collection. Speed and memory depend on the machine, not on the seed. The sizes")
 	b.Note("run one after another, so the peak memory is of the largest so far.")
-	sizes := pick(b, []int{128, 512}, []int{128, 512, 1000, 2000, 5000, 10000})
+	sizes := pick(b, []int{128, 512}, []int{128, 512, 1000, 2000, 5000, 10000, 20000})
 	sizes = slices.DeleteFunc(sizes, func(n int) bool { return n > b.largest })
 	for n := range progress.Parts(b.Progress, sizes, func(n int) time.Duration { return time.Duration(n * n) }) {
 		b.Progress.Now("E20, n=%d", n)

@@ -8,7 +8,7 @@
 //	go run ./scale -quick     32 nodes, in about ten seconds
 //	go run ./scale -largest   the largest cluster without a false suspicion, in up to ten minutes
 //
-// With -run it prints the table "Large clusters" of docs/performance.md, which
+// With -run it prints the tables "Large clusters" of docs/performance.md, which
 // gives the method. Those clusters run in virtual time:
 //
 //	go run ./scale -run memberlist,swim,simulated,storm
@@ -116,7 +116,7 @@ func printTable(r *report.Report, o *report.Options, all []column, idle time.Dur
 			}
 			rows = append(rows, measured...)
 		}
-		r.Title("time until all agree, bytes, peak rate and false failures; when idle, traffic and heap\n\n%s", markdown(rows))
+		r.Title("summary\n\n%s", markdown(rows))
 		r.Progress.Stop()
 		os.Exit(0) // before the word PASS
 	}

@@ -128,43 +128,67 @@ func (c column) run(t *testing.T, seed uint64, idle time.Duration, done func(str
 	}
 }
 
-// markdown returns the table of docs/performance.md, with a column for each
+// markdown returns the tables of docs/performance.md. Each has a column for each
 // experiment and size in rows.
 func markdown(rows []report.Row) string {
-	var heads, events []string
-	cells := make(map[[3]string]float64)
-	for _, row := range rows {
-		size, event, _ := strings.Cut(strings.TrimPrefix(row.Setting, "n="), ", ")
-		head := row.Experiment + ", " + size
-		if !slices.Contains(heads, head) {
-			heads = append(heads, head)
+	g := newGrid(rows)
+	var times, bytes, peaks string
+	for _, event := range g.events {
+		if event != idling {
+			times += g.line(event, event, agreedMetric, func(s float64) string { return pick(s < 0, "never", rounded(s)+" s") })
+			bytes += g.line(event, event, bytesMetric, func(b float64) string { return rounded(b/1000) + " kB" })
+			peaks += g.line(event, event, peakMetric, func(b float64) string { return rounded(b/1000) + " kB/s" })
 		}
-		if !slices.Contains(events, event) {
-			events = append(events, event)
-		}
-		cells[[3]string{head, event, row.Metric}] = row.Value
 	}
-	var text strings.Builder
-	fmt.Fprintf(&text, "| for each node | %s |\n|%s\n", strings.Join(heads, " | "), strings.Repeat(" --- |", 1+len(heads)))
-	for _, event := range events {
-		fmt.Fprintf(&text, "| %s |", event)
-		for _, head := range heads {
-			_, there := cells[[3]string{head, event, failuresMetric}]
-			fmt.Fprintf(&text, " %s |", pick(there, cell(event, func(metric string) float64 { return cells[[3]string{head, event, metric}] }), "–"))
-		}
-		text.WriteString("\n")
-	}
-	return text.String()
+	return strings.Join([]string{
+		g.head("an idle node") +
+			g.line("traffic", idling, rateMetric, func(b float64) string { return fmt.Sprintf("%.0f B/s", b) }) +
+			g.line("heap", idling, heapMetric, func(k float64) string { return fmt.Sprintf("%.0f KiB", k) }),
+		g.head("time until all nodes agree") + times +
+			g.line("false failures in all events", allEvents, failuresMetric, func(n float64) string { return fmt.Sprintf("%.0f", n) }),
+		g.head("bytes that a node sends") + bytes,
+		g.head("its rate in the busiest second") + peaks,
+	}, "\n")
 }
 
-// cell returns the figures of one event in one column.
-func cell(event string, value func(metric string) float64) string {
-	figures := fmt.Sprintf("%.0f B/s, %.0f KiB", value(rateMetric), value(heapMetric))
-	if event != idling {
-		agreed := pick(value(agreedMetric) < 0, "never", rounded(value(agreedMetric))+" s")
-		figures = fmt.Sprintf("%s, %s kB, %s kB/s", agreed, rounded(value(bytesMetric)/1000), rounded(value(peakMetric)/1000))
+// grid has the values of rows by column, event and metric.
+type grid struct {
+	columns, events []string
+	values          map[[3]string]float64
+}
+
+// allEvents is the event under which a grid has the sum of each metric.
+const allEvents = ""
+
+func newGrid(rows []report.Row) grid {
+	g := grid{values: make(map[[3]string]float64)}
+	for _, row := range rows {
+		size, event, _ := strings.Cut(strings.TrimPrefix(row.Setting, "n="), ", ")
+		column := row.Experiment + ", " + size
+		if !slices.Contains(g.columns, column) {
+			g.columns = append(g.columns, column)
+		}
+		if !slices.Contains(g.events, event) {
+			g.events = append(g.events, event)
+		}
+		g.values[[3]string{column, event, row.Metric}] = row.Value
+		g.values[[3]string{column, allEvents, row.Metric}] += row.Value
 	}
-	return fmt.Sprintf("%s, %.0f false", figures, value(failuresMetric))
+	return g
+}
+
+func (g grid) head(title string) string {
+	return fmt.Sprintf("| %s | %s |\n|%s\n", title, strings.Join(g.columns, " | "), strings.Repeat(" --- |", 1+len(g.columns)))
+}
+
+// line returns a line of a table, with one metric of one event.
+func (g grid) line(title, event, metric string, format func(float64) string) string {
+	line := "| " + title + " |"
+	for _, column := range g.columns {
+		value, measured := g.values[[3]string{column, event, metric}]
+		line += " " + pick(measured, format(value), "–") + " |"
+	}
+	return line + "\n"
 }
 
 // rounded formats a value with at least two significant digits.

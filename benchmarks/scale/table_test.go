@@ -94,6 +94,6 @@ func TestPageShowsTheSavedTable(t *testing.T) {
 		t.Fatal(err)
 	}
 	if table := markdown(rows); len(rows) == 0 || !strings.Contains(string(page), table) {
-		t.Errorf("docs/performance.md differs from results/scale.jsonl; its table has to be:\n%s", table)
+		t.Errorf("docs/performance.md differs from results/scale.jsonl; its tables have to be:\n%s", table)
 	}
 }

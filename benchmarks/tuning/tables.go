@@ -1,8 +1,10 @@
 package main
 
 import (
+	"fmt"
 	"math"
 	"slices"
+	"strconv"
 	"strings"
 )
 
@@ -13,6 +15,7 @@ var tables = map[string]table{
 	"networks": {"tuning", networkTable},
 	"zones":    {"tuning", zoneTable},
 	"accuracy": {"papers", accuracyTable},
+	"sizes":    {"sizes", sizeTable},
 }
 
 const (
@@ -53,6 +56,17 @@ func zoneTable(s *sheet) {
 	for _, name := range []string{"RoundRobin", "Zoned, Thinning=4"} {
 		figures := s.figures("zones", "selector."+name+", n=128", "bytes that cross zones, of a member", changeMean)
 		s.add(slices.Insert(figures, 0, name)...)
+	}
+}
+
+// sizeTable shows E20 of the command papers.
+func sizeTable(s *sheet) {
+	s.add("members", "idle messages/s", "idle bytes/s", "a change is known to all, s", "a vanished host is known to all, s")
+	for _, n := range []int{128, 1000, 5000, 10_000, 20_000} {
+		setting := fmt.Sprint("n=", n)
+		bytes := s.value("E20", setting, "bytes per member in packets") + s.value("E20", setting, "bytes per member in streams")
+		s.add(slices.Concat([]string{strconv.Itoa(n)}, s.figures("E20", setting, "packets per member"), []string{round(bytes)},
+			s.figures("E20", setting, "an update reaches all", "a crash is known to all"))...)
 	}
 }
 

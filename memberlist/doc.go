@@ -53,7 +53,7 @@
 //     another cluster takes the address of a failed member, it logs an error
 //     for each ping, about one a second, for up to that hour.
 //   - If a partition ends while a small side of memberlist's nodes is declaring
-//     the others failed, its last verdicts cause NotifyLeave for living
+//     the others failed, its last reports cause NotifyLeave for living
 //     members, which return at once. That also happens without swim nodes.
 //
 // # Custom transports
@@ -91,8 +91,8 @@
 // the folder decides. Further nodes of one process get PATH.2 and so on.
 //
 // Each swim node reports its view, even if it serves no page. Nodes of
-// memberlist cannot, and are listed as mute, which is no fault. Each report
-// opens a stream to up to 128 members that are silent, suspect or failed, to
+// memberlist cannot report theirs, which the page notes, but not as a fault.
+// Each report opens a stream to up to 128 members that are silent, suspect or failed, to
 // name the cause. A failure is listed for an hour if it came after the first
 // call of StatusHandler, or if the node has the socket.
 //

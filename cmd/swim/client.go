@@ -59,7 +59,7 @@ func (c *call) connect() *http.Client {
 			}
 			if err != nil {
 				return nil, fmt.Errorf("%w: %w; start one with \"swim agent\", or name its socket with -socket; "+
-					"a program of memberlist opens one at $SWIM_STATUS_SOCKET", errNoAgent, err)
+					"a Go program opens one with Status.Listen, and a program of memberlist at $SWIM_STATUS_SOCKET", errNoAgent, err)
 			}
 			return conn, nil
 		},

@@ -9,6 +9,7 @@ import (
 
 	"github.com/swim-go/swim"
 	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/protocol"
 )
 
 // tuning is the flag for a field of swim.Timing or swim.Limits.
@@ -45,15 +46,8 @@ var tunings = []tuning{
 var presetTimings = map[string]swim.Timing{"wan": swim.WAN(), "fast": swim.Fast()}
 
 // libraryDefaults has the values that the library gives to zero fields. Only the
-// help uses them. The library does not export its default limits, so a test
-// compares these with the limits of a running node.
-var libraryDefaults = swim.Config{
-	Timing: swim.Timing(core.LAN().Timing),
-	Limits: swim.Limits{
-		PacketBytes: 1400, StreamBytes: 16 << 20, PayloadBytes: 1 << 20, BroadcastBytes: 8 << 20, Members: 1 << 16,
-		Streams: 64, StreamTimeout: 10 * time.Second, MemberRate: 5000, SourceRate: 1000, StreamRate: 500,
-	},
-}
+// help uses them.
+var libraryDefaults = swim.Config{Timing: swim.Timing(core.LAN().Timing), Limits: swim.Limits(protocol.DefaultLimits())}
 
 // defaults returns the default for the help, followed by the value under each
 // preset that changes it.

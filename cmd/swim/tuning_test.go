@@ -6,13 +6,13 @@ import (
 	"log/slog"
 	"maps"
 	"os"
-	"reflect"
 	"regexp"
 	"slices"
 	"strings"
 	"testing"
 
 	"github.com/swim-go/swim"
+	"github.com/swim-go/swim/internal/protocol"
 )
 
 // defaultsInHelp returns the default of each flag in "swim agent -h".
@@ -71,7 +71,7 @@ func TestHelpHasTheDefaultsOfTheLibrary(t *testing.T) {
 			t.Fatal(err)
 		}
 		_ = node.Close()
-		running := swim.Config{Timing: node.Timing(), Limits: limitsOf(node)}
+		running := swim.Config{Timing: node.Timing(), Limits: swim.Limits(protocol.DefaultLimits())}
 		for _, tuning := range tunings {
 			text, _, _ := strings.Cut(help[tuning.flag], ";")
 			if own := regexp.MustCompile(`(\S+) with -preset ` + preset).FindStringSubmatch(help[tuning.flag]); own != nil {
@@ -83,21 +83,4 @@ func TestHelpHasTheDefaultsOfTheLibrary(t *testing.T) {
 			}
 		}
 	}
-}
-
-// limitsOf returns the limits of a node. No method does, so it reads the private
-// configuration.
-func limitsOf(n *swim.Node) (limits swim.Limits) {
-	for field, path := range map[string]string{
-		"PacketBytes": "PacketBytes", "StreamBytes": "MaxStreamBytes", "PayloadBytes": "MaxPayloadBytes",
-		"BroadcastBytes": "Broadcasts.KeepBytes", "Members": "Machine.MaxMembers", "Streams": "MaxStreams",
-		"StreamTimeout": "StreamTimeout", "MemberRate": "Rates.Member", "SourceRate": "Rates.Source", "StreamRate": "Rates.Stream",
-	} {
-		value := reflect.ValueOf(n)
-		for name := range strings.SplitSeq("node.cfg."+path, ".") {
-			value = reflect.Indirect(value).FieldByName(name)
-		}
-		reflect.ValueOf(&limits).Elem().FieldByName(field).SetInt(value.Int())
-	}
-	return limits
 }

@@ -60,7 +60,7 @@ func (f *fifo) dropOne() {
 
 func (f *fifo) Fill(dst []wire.Update, room wire.Room) []wire.Update {
 	if room.Limit < 1 {
-		return dst // there is no other member
+		return dst
 	}
 	known := dst // Updates of several accusers of one member may go together.
 	var skipped, sent []queued

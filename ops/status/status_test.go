@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim"
+	"github.com/swim-go/swim/internal/control"
 	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/query"
 	"github.com/swim-go/swim/security"
@@ -293,6 +294,11 @@ func TestHealth(t *testing.T) {
 		time.Sleep(time.Minute)
 		if code("/readyz") != http.StatusServiceUnavailable {
 			t.Error("ready without having been ready once")
+		}
+		ofAgent := httptest.NewRecorder()
+		h.ServeHTTP(ofAgent, httptest.NewRequestWithContext(control.WithFlags(t.Context(), strings.ToUpper), "GET", "/readyz", nil))
+		if got, want := ofAgent.Body.String(), strings.ToUpper(request(h, "GET", "/readyz", "").Body.String()); got != want {
+			t.Errorf("an agent gives the reason %q, want it in its own words: %q", got, want)
 		}
 		// No request comes until it is cut off again.
 		c.start()

@@ -55,7 +55,7 @@ type Config struct {
 	Timeout time.Duration
 	// TCPStreams also listens on the TCP port with the same number, and
 	// carries streams there, over TLS with the same certificates and checks.
-	// Then a node finds a kill in 0.1 s instead of seconds, and tells a
+	// Then a node finds a crash at once, and not after seconds, and tells a
 	// vanished host from a paused process. Packets stay on QUIC.
 	//
 	// Streams use QUIC to a peer that lacks the option, or whose TCP port

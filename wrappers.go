@@ -11,19 +11,20 @@ import (
 )
 
 // Wrapper is a layer or a stream with another one in it, such as a Transport
-// that counts the packets of the default one. Give every wrapper this method, so
-// that the node finds the optional methods of the inner layer.
+// that counts the packets of the default one. Give every wrapper the method
+// Unwrap, so that the node finds the optional methods of the inner layer.
 //
 // The simplest wrapper embeds the concrete type, such as *transport.UDP, and so
-// has all its methods. If it embeds an interface or keeps the layer in a named
-// field, it hides the optional methods. There are two kinds of those:
+// has its optional methods. A wrapper that embeds an interface, or keeps the
+// layer in a named field, does not have them. What the node does then depends on
+// the method:
 //
-//   - Methods that state a fact are inherited. The node looks through the
-//     wrappers, and uses the outermost method that it finds. These are Validate;
+//   - It still finds the methods that state a fact. It follows Unwrap inwards,
+//     and uses the first such method that it meets. These are Validate;
 //     Connecting, FromAnyPort, OnRejection and the methods of an
 //     interop.Transport; PeerIdentity, Expires and SetKeepAliveConfig of a
 //     stream; Neighbours and NeighbourGossip of a selector; and Renew.
-//   - Methods that carry data are not inherited, because the data would bypass
+//   - It does not look for methods that carry data, since the data would bypass
 //     the wrapper. Define them on the wrapper, and pass the calls on. These are
 //     DialStream, AcceptStream, ReadPacketIdentity, CloseWrite, Plain, and the
 //     methods of a [StateDelegate] or [PingDelegate].
@@ -31,8 +32,9 @@ import (
 // Start logs a warning for each method that a wrapper of a layer hides. It cannot
 // warn of a wrapper of streams, since no stream exists yet.
 //
-// Prompt is never inherited, not even by embedding, because the wrapper may wait
-// where the inner layer does not. Define it yourself if it is true. There is no
+// Prompt is an exception to all this. The node ignores a Prompt that comes from an
+// inner layer, even by embedding, because the wrapper may wait where that layer
+// does not. Declare Prompt on the wrapper itself if it is true. There is no
 // warning for it.
 //
 // # Wrappers of TLS and QUIC
@@ -51,7 +53,7 @@ import (
 // # Wrappers without Unwrap
 //
 // A struct that embeds exactly one layer counts as a wrapper of that layer.
-// If it also has a second source of packets, it does not inherit FromAnyPort.
+// If it also holds a second transport, it does not inherit FromAnyPort.
 // For its warnings, Start also searches the fields that have the type of a layer.
 // This search of fields is deprecated: it keeps working, but will recognize no
 // further shapes of wrappers.
@@ -67,6 +69,7 @@ type (
 	anyPorter       interface{ FromAnyPort() bool }
 	rejecter        interface{ OnRejection(func(string, error)) }
 	stager          interface{ Plain() (accept, send bool) }
+	renewer         interface{ Renew() }
 	neighbourProber interface{ Neighbours() bool }
 	neighbourTeller interface{ NeighbourGossip() bool }
 )
@@ -101,6 +104,7 @@ func (c *Config) hidden(t Transport) (all []node.Hidden) {
 	note(bypassesReadPacket(t), "Transport", "ReadPacket", "it is never called, since an embedded type has ReadPacketIdentity",
 		"give the wrapper a method ReadPacketIdentity too")
 	note(hides[stager](c.Sealer), "Sealer", "Plain", "stages have no effect, and only sealed packets pass", passOn)
+	note(loses[renewer](c.Sealer), "Sealer", "Renew", "nonces can repeat after a virtual machine is rolled back", sayWrapped)
 	note(hides[StateDelegate](c.Delegate), "Delegate", "LocalState", "no state is exchanged", passOn)
 	note(hides[PingDelegate](c.Delegate), "Delegate", "NotifyPing", "it is never called", passOn)
 	probes, news := losesNeighbours(c.Selector)

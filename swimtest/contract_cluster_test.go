@@ -1,12 +1,14 @@
 package swimtest
 
 import (
+	"log/slog"
 	"math/rand/v2"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/swim-go/swim"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/selector"
 	"github.com/swim-go/swim/wire"
 )
@@ -45,6 +47,27 @@ func TestClusterAcceptsGoroutinesAndClocks(t *testing.T) {
 			return s
 		}
 	})
+}
+
+// neighbourly is a valid selector with an optional method.
+type neighbourly struct{ selector.Random }
+
+func (*neighbourly) Neighbours() bool { return true }
+
+func TestClusterDoesNotWarnOfItsOwnWrappers(t *testing.T) {
+	out, log := newOutside(t), new(testenv.Log)
+	defer out.close()
+	cfg := swim.Config{Bind: "127.0.0.1:0", Logger: slog.New(slog.NewTextHandler(log, &slog.HandlerOptions{Level: slog.LevelWarn}))}
+	installSelector(&cfg, out, new(neighbourly))
+	installSealer(&cfg, out, goodSealer(t, 1))
+	node, err := swim.Start(cfg)
+	if err != nil {
+		t.Fatal(err)
+	}
+	_ = node.Close()
+	if text := log.String(); text != "" {
+		t.Error(text)
+	}
 }
 
 func TestSelectorMayStartGoroutines(t *testing.T) {

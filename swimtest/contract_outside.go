@@ -16,6 +16,9 @@ import (
 //
 // Virtual time stands still during a call, because the channels belong to no
 // bubble.
+//
+// The wrappers in this file hide optional methods on purpose. Their Unwrap
+// returns nil, so that Start does not warn of that.
 type outside struct {
 	calls    chan func()
 	returned chan struct{}
@@ -52,6 +55,8 @@ type outsideCodec struct {
 
 func installCodec(cfg *swim.Config, out *outside, c swim.Codec) { cfg.Codec = outsideCodec{out, c} }
 
+func (outsideCodec) Unwrap() any { return nil }
+
 func (c outsideCodec) Append(dst []byte, m *wire.Message) (data []byte, err error) {
 	c.out.call(func() { data, err = c.codec.Append(dst, m) })
 	return data, err
@@ -78,6 +83,8 @@ type outsideSelector struct {
 	out      *outside
 	selector swim.MemberSelector
 }
+
+func (outsideSelector) Unwrap() any { return nil }
 
 func installSelector(cfg *swim.Config, out *outside, s swim.MemberSelector) {
 	cfg.Selector = outsideSelector{out, s}
@@ -108,6 +115,8 @@ func installDisseminator(cfg *swim.Config, out *outside, d swim.Disseminator) {
 	cfg.Disseminator = outsideDisseminator{out, d}
 }
 
+func (outsideDisseminator) Unwrap() any { return nil }
+
 func (d outsideDisseminator) Add(u wire.Update) { d.out.call(func() { d.queue.Add(u) }) }
 
 func (d outsideDisseminator) Fill(dst []wire.Update, room wire.Room) []wire.Update {
@@ -128,6 +137,8 @@ type outsideSealer struct {
 }
 
 func installSealer(cfg *swim.Config, out *outside, s swim.Sealer) { cfg.Sealer = outsideSealer{out, s} }
+
+func (outsideSealer) Unwrap() any { return nil }
 
 func (s outsideSealer) Seal(dst, plain, header []byte) (sealed []byte, err error) {
 	s.out.call(func() { sealed, err = s.sealer.Seal(dst, plain, header) })

@@ -117,6 +117,9 @@ func delegateMergesInAnyOrder(t testing.TB, newDelegate delegates) {
 	for i, c := range all {
 		states[i] = c.state(false)
 	}
+	if bytes.Equal(states[0], states[1]) && bytes.Equal(states[1], states[2]) {
+		t.Log("all delegates begin with the same state, so this proves little; let newDelegate give each another state")
+	}
 	for i, c := range all {
 		for j := range all { // each delegate in another order
 			if other := states[(i+j)%len(all)]; len(other) > 0 {

@@ -91,7 +91,7 @@ var disseminatorSentences = []sentence[func() swim.Disseminator]{
 	},
 	{
 		name:  "Memory is bounded",
-		says:  "Bound the queue at fewer than 10,000 updates in all, and free the memory of those that you drop.",
+		says:  "Bound the queue, and free the memory of the updates that you drop.",
 		check: disseminatorIsBounded,
 	},
 	{

@@ -27,14 +27,15 @@
 //		swimtest.TestCodec(t, func() swim.Codec { return jsonCodec{} })
 //	}
 //
-// A suite has a sub-test for each promise in the documentation of the
-// interface, and a failure quotes the sentence that is broken. Optional
+// A suite tests the duties in the documentation of the interface. A failed
+// sub-test names the broken rule, and quotes that documentation. Optional
 // methods, such as those of a [swim.StreamTransport], are tested if the layer
 // has them.
 //
-// A suite takes about a second and tries samples, so it can prove a layer wrong
-// but not right. Run it with the race detector, which finds most mistakes of
-// layers that are called concurrently. Do not call a suite in a bubble of
+// A suite tries samples, so it can prove a layer wrong but not right. Run it with
+// the race detector, which finds most mistakes of layers that are called
+// concurrently. A suite takes about a second, or up to a minute with the race
+// detector and a slow layer. Do not call a suite in a bubble of
 // testing/synctest: it makes its own where it needs them.
 //
 // # Measuring

@@ -14,9 +14,9 @@ import (
 // [swim.MemberSelector]. Each call of newSelector makes the selector of another
 // node.
 //
-// The suite adds members with metadata such as "zone=a". A selector may prefer
-// some of them, but Next has to return all, and Pick some for each purpose, and
-// not always the same few. The suite ends with a small cluster.
+// The suite adds members with the metadata "zone=a", "zone=b" and "zone=c". To
+// have its preferences tested, let your selector prefer one of these zones. Next
+// still has to return all members. The suite ends with a small cluster.
 func TestSelector(t *testing.T, newSelector func() swim.MemberSelector) {
 	runWatched(t, selectorSentences, always(newSelector))
 }

@@ -24,7 +24,7 @@ const (
 )
 
 func presetTable(s *sheet) {
-	s.add("timing", "messages/s", "bytes/s", "crash, s", "99th percentile")
+	s.add("timing", "messages/s", "bytes/s", "vanished host, s", "99th percentile")
 	for _, r := range []recipe{lan, fast, thrifty} {
 		figures := s.figures("recipes", "LAN: "+r.name,
 			"messages of a member", "bytes of a member", crashMedian, "a crash is known to all, 99 %")
@@ -33,7 +33,7 @@ func presetTable(s *sheet) {
 }
 
 func networkTable(s *sheet) {
-	s.add("conditions", "timing", "bytes/s", "crash, s", "false failures")
+	s.add("conditions", "timing", "bytes/s", "vanished host, s", "false failures")
 	for _, c := range []struct {
 		circumstance, label string
 		recipes             []recipe

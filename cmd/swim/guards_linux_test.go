@@ -168,7 +168,8 @@ func TestResponsesNameFlags(t *testing.T) {
 	succeed(t, err)
 	defer func() { _ = response.Body.Close() }()
 	var failure struct{ Error string }
-	if err := json.NewDecoder(response.Body).Decode(&failure); err != nil || !strings.HasSuffix(failure.Error, "put commas between them") {
+	if err := json.NewDecoder(response.Body).Decode(&failure); err != nil || !strings.HasSuffix(failure.Error, "put commas between them") ||
+		strings.Count(failure.Error, "swim: ") != 1 {
 		t.Errorf("%q, %v", failure.Error, err)
 	}
 }

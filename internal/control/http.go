@@ -134,7 +134,7 @@ func HandleLines[T any](mux *Mux, pattern string, do func(context.Context, *T, h
 			err = do(r.Context(), request, w)
 		}
 		if err != nil {
-			Respond(w, nil, Errorf(statusOf(err), "%s", InFlags(r.Context(), err.Error())))
+			Respond(w, nil, &Error{statusOf(err), errors.New(InFlags(r.Context(), err.Error()))})
 		}
 	})
 }

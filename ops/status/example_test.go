@@ -4,8 +4,11 @@ import (
 	"fmt"
 	"io"
 	"log"
+	"net"
 	"net/http"
 	"net/http/httptest"
+	"os"
+	"path/filepath"
 
 	"github.com/swim-go/swim"
 	"github.com/swim-go/swim/ops/status"
@@ -39,19 +42,33 @@ func ExampleNew() {
 	// Output: 200 OK: ready
 }
 
-// The command "swim doctor -socket /run/myapp/swim.sock" examines the cluster of
-// this program.
+// With the socket, "swim doctor -socket PATH" examines the cluster of this program.
 func ExampleStatus_Listen() {
+	folder, err := os.MkdirTemp("", "swim")
+	if err != nil {
+		log.Fatal(err)
+	}
+	defer os.RemoveAll(folder)
+	cfg, path := swim.Config{Bind: "127.0.0.1:0"}, filepath.Join(folder, "swim.sock")
+
 	queries := query.New(nil)
-	node, err := swim.Start(swim.Config{Delegate: queries.Delegate()})
+	cfg.Delegate = queries.Delegate()
+	node, err := swim.Start(cfg)
 	if err != nil {
 		log.Fatal(err)
 	}
 	defer node.Close()
-	socket, err := status.New(node, queries, status.Options{}).Listen("/run/myapp/swim.sock")
+	socket, err := status.New(node, queries, status.Options{}).Listen(path)
 	if err != nil {
 		log.Fatal(err)
 	}
 	defer socket.Close()
-	<-node.Done()
+
+	conn, err := net.Dial("unix", path)
+	if err != nil {
+		log.Fatal(err)
+	}
+	defer conn.Close()
+	fmt.Println("the socket accepts clients")
+	// Output: the socket accepts clients
 }

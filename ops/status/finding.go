@@ -46,7 +46,8 @@ func diagnose(r *Report) []Finding {
 	for _, rule := range apply {
 		rule(e)
 	}
-	if r.inFlags != nil {
+	// A member may be named like a setting. The texts then keep their Go names.
+	if r.inFlags != nil && !slices.ContainsFunc(r.Members, func(m swim.Peer) bool { return r.inFlags(m.Name) != m.Name }) {
 		for i, f := range e.found {
 			e.found[i].Text, e.found[i].Next = r.inFlags(f.Text), r.inFlags(f.Next)
 		}

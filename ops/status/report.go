@@ -200,14 +200,20 @@ func (s *Status) askViews(ctx context.Context, request viewRequest, wait time.Du
 		}
 		delete(missing, name)
 		v := &View{Timing: s.node.Timing()} // for the fields that an earlier version does not have
-		if err == nil && (v.read(answer.Payload) != nil || v.Name != name) {
-			err = errBadView
-		}
 		if err == nil {
-			r.noteTiming(name, answer.Payload)
+			err = r.readView(name, v, answer.Payload)
 		}
 		r.addAnswer(name, v, err)
 	}
+	return nil
+}
+
+// readView reads the answer of the named member into v.
+func (r *Report) readView(name string, v *View, answer []byte) error {
+	if v.read(answer) != nil || v.Name != name {
+		return errBadView
+	}
+	r.noteTiming(name, answer)
 	return nil
 }
 

@@ -57,7 +57,7 @@ func findKeys(e *examination) {
 	for _, v := range e.Views {
 		if v.Rotating != "" {
 			e.find("KEYS", fmt.Sprintf("a rotation to key %s has not ended", v.Rotating),
-				"if no rotation is running, finish this one: swim keys rotate", v.Name)
+				"if no rotation is running, finish this one"+e.advice(" at the agent that began it", ": swim keys rotate"), v.Name)
 			return
 		}
 	}

@@ -115,7 +115,9 @@ func TestNoValueIsClaimedForAnEarlierVersion(t *testing.T) {
 			if i > 1 {
 				answer = regexp.MustCompile(`,"PauseGrace":\d+`).ReplaceAll(answer, nil)
 			}
-			r.noteTiming(v.Name, answer)
+			if err := r.readView(v.Name, v, answer); err != nil {
+				t.Fatal(err)
+			}
 		}
 	}, "SETTINGS Timing.PauseGrace is 1s on bob, but 1m0s on ada")
 }
@@ -130,8 +132,28 @@ func TestPausesLeadToPauseGrace(t *testing.T) {
 	}
 }
 
+func TestAgentKeepsTheNamesOfMembers(t *testing.T) {
+	r := healthy()
+	r.inFlags = strings.NewReplacer("bob", "-bob").Replace
+	r.fail(1, time.Minute, "its process has ended")
+	if found := diagnose(r); len(found) != 1 || !strings.HasPrefix(found[0].Text, "bob failed") || !strings.HasSuffix(found[0].Next, "dismiss bob") {
+		t.Error(found)
+	}
+}
+
+func TestLockedOutAgentIsToldToReload(t *testing.T) {
+	r := healthy()
+	r.inFlags, r.Views = strings.Clone, r.Views[:1]
+	for _, m := range r.Members[1:] {
+		r.Views[0].Refusals = append(r.Views[0].Refusals, swim.Refusal{From: m.Addr, Reason: "UnknownKey"})
+	}
+	if found := diagnose(r); len(found) == 0 || !strings.HasSuffix(found[0].Next, "; then: swim keys reload") {
+		t.Error(found)
+	}
+}
+
 // agentWords matches flags, and commands that the socket of Listen refuses.
-var agentWords = regexp.MustCompile(`[ (]-[a-z]|swim (join|dismiss|reload|keys reload)`)
+var agentWords = regexp.MustCompile(`[ (]-[a-z]|swim (join|dismiss|reload|keys)`)
 
 // wantGoNames fails if the finding of a program has advice for an agent.
 func wantGoNames(t interface{ Errorf(string, ...any) }, f Finding) {

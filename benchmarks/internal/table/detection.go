@@ -84,6 +84,6 @@ func (r *Run) detection(s Style, brief bool) string {
 	if brief {
 		slowest = ""
 	}
-	return s.table(rows) + s.note(fmt.Sprintf("%v processes or a pair, %s; the median%s of %v. Wrongly failed: live members, in all trials and %v pauses of %v s.",
+	return s.table(rows) + s.note(fmt.Sprintf("%v processes or a pair, %s; the median%s of %v. The last column counts reports of running members as failed, in all trials and during %v pauses of %v s.",
 		condition(Processes), network, slowest, condition(Trials), condition(Pauses), condition(Pause)))
 }

@@ -127,7 +127,7 @@ func TestStartNamesHiddenMethods(t *testing.T) {
 		"Sealer":               {swim.Config{Sealer: struct{ swim.Sealer }{sealer}}, "Plain"},
 		"*KeyedSealer":         {swim.Config{Sealer: struct{ *security.KeyedSealer }{sealer}}, ""},
 		"Sealer with Unwrap":   {swim.Config{Sealer: heldSealer{next: sealer}}, "Plain"},
-		"Sealer in a field":    {swim.Config{Sealer: forwardingSealer{next: sealer}}, "Plain Validate"},
+		"Sealer in a field":    {swim.Config{Sealer: forwardingSealer{next: sealer}}, "Plain Renew Validate"},
 		"PingDelegate":         {swim.Config{Delegate: struct{ swim.Delegate }{pingedDelegate{}}}, "NotifyPing"},
 		"StateDelegate":        {swim.Config{Delegate: struct{ swim.Delegate }{statefulDelegate{}}}, "LocalState"},
 		"bare Zoned":           {swim.Config{Selector: zoned}, ""},

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"math"
 	"slices"
-	"strconv"
 	"strings"
 )
 
@@ -61,12 +60,12 @@ func zoneTable(s *sheet) {
 
 // sizeTable shows E20 of the command papers.
 func sizeTable(s *sheet) {
-	s.add("members", "idle messages/s", "idle bytes/s", "a change is known to all, s", "a vanished host is known to all, s")
+	s.add("members", "idle messages/s", "idle bytes/s", "a change is known to all, ms", "a vanished host is known to all, s")
 	for _, n := range []int{128, 1000, 5000, 10_000, 20_000} {
 		setting := fmt.Sprint("n=", n)
 		bytes := s.value("E20", setting, "bytes per member in packets") + s.value("E20", setting, "bytes per member in streams")
-		s.add(slices.Concat([]string{strconv.Itoa(n)}, s.figures("E20", setting, "packets per member"), []string{round(bytes)},
-			s.figures("E20", setting, "an update reaches all", "a crash is known to all"))...)
+		s.add(round(float64(n)), round(s.value("E20", setting, "packets per member")), round(bytes),
+			round(1000*s.value("E20", setting, "an update reaches all")), round(s.value("E20", setting, "a crash is known to all")))
 	}
 }
 

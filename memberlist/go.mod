@@ -7,7 +7,7 @@ require (
 	// collide with its replacement of armon/go-metrics.
 	github.com/hashicorp/go-metrics v0.5.0
 	github.com/hashicorp/go-sockaddr v1.0.7
-	github.com/swim-go/swim v0.0.0-20261229120003-8b978a37d0bc
+	github.com/swim-go/swim v0.0.0-20261229141620-4c21b42661ce
 	golang.org/x/sys v0.49.0
 )
 

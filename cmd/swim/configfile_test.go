@@ -52,6 +52,27 @@ func TestStoredConfigOfTheSecondRelease(t *testing.T) {
 	}
 }
 
+// An agent of commit 1cfeb92d runs with this file. Do not change it.
+func TestStoredConfigOfTheThirdRelease(t *testing.T) {
+	f := flag.NewFlagSet("", flag.ContinueOnError)
+	socket := f.String("socket", "", "")
+	o := newOptions(f)
+	o.file = "testdata/agent-1cfeb92d.json"
+	want := &options{
+		file: o.file, preset: "local", name: "ada", cluster: "stored", bind: "127.74.0.1:7946",
+		seeds: list{"127.74.0.2"}, minMembers: 1, tags: pairs{"role": "db", "zone": "zürich"},
+		keyFile: "keyring.txt", snapshot: "snapshot.txt", transport: "udp", log: "json",
+		http: "127.74.0.1:7980", httpHosts: hosts{"localhost", "127.74.0.1"},
+		handlers: list{"query:version=printf v1"}, handlerTimeout: 5 * time.Second,
+		tuned: swim.Config{Timing: swim.Timing{PauseGrace: 10 * time.Second, SuspicionMult: 2}},
+	}
+	err := o.load(nil)
+	o.sources, o.scripts = sources{}, nil
+	if err != nil || !reflect.DeepEqual(o, want) || *socket != "ada.sock" {
+		t.Errorf("%+v, %v", o, err)
+	}
+}
+
 func TestConfigAsPeopleSaveIt(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "f")
 	for text, want := range map[string]string{

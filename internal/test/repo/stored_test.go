@@ -32,6 +32,7 @@ type release struct {
 var releases = []release{
 	{"de911cb", "keyring.txt", "snapshot.txt", []string{"cad8a82f", "f050c8cd", "217a26c7"}, 1798196324883139577},
 	{"44ff5e1", "keyring-44ff5e1.txt", "snapshot-44ff5e1.txt", []string{"024efc6e", "98eaeb6e", "1869299c"}, 1798366462679732430},
+	{"1cfeb92d", "keyring-1cfeb92d.txt", "snapshot-1cfeb92d.txt", []string{"c19a3fd0"}, 1798563240915866615},
 }
 
 func check(t *testing.T, err error) {
@@ -82,7 +83,7 @@ func (r release) testSnapshot(t *testing.T) {
 			network := transport.NewMemoryNetwork(1)
 			start := func(name, addr, snapshot string, primary int) *swim.Node {
 				keys := r.keyring(t)
-				check(t, keys.Use(keys.Keys()[primary]))
+				check(t, keys.Use(keys.Keys()[primary%len(r.keys)]))
 				endpoint, err := network.Listen(addr)
 				check(t, err)
 				n, err := swim.Start(swim.Config{
@@ -106,6 +107,32 @@ func (r release) testSnapshot(t *testing.T) {
 	}
 }
 
+// In this snapshot only bob is no former member. A node does not join a former
+// member that belongs to another cluster by now.
+func TestStoredSnapshotKeepsFormerMembers(t *testing.T) {
+	for name, addr := range map[string]string{"bob": "127.74.0.2:7946", "zürich<1>": "127.74.0.3:7946", "dan": "127.74.0.4:7946"} {
+		testenv.Virtual(t, func(t *testing.T) {
+			network := transport.NewMemoryNetwork(1)
+			start := func(addr string, cfg swim.Config) *swim.Node {
+				endpoint, err := network.Listen(addr)
+				check(t, err)
+				cfg.Cluster, cfg.Transport, cfg.Logger = "stored", endpoint, slog.New(slog.DiscardHandler)
+				n, err := swim.Start(cfg)
+				check(t, err)
+				t.Cleanup(func() { _ = n.Close() })
+				time.Sleep(time.Minute)
+				return n
+			}
+			start(addr, swim.Config{Name: name})
+			start("127.74.0.9:7946", swim.Config{Name: "other", Seeds: []string{addr}})
+			ada := start("127.74.0.1:7946", swim.Config{Name: "ada", Snapshot: private(t, "snapshot-1cfeb92d.txt")})
+			if _, joined := ada.Member(name); joined != (name == "bob") {
+				t.Errorf("ada has joined %s: %t", name, joined)
+			}
+		})
+	}
+}
+
 // The token is signed with the key of an all-zero seed.
 func TestEarlierToken(t *testing.T) {
 	token, err := os.ReadFile(private(t, "token-b8bd211.txt"))
@@ -117,9 +144,15 @@ func TestEarlierToken(t *testing.T) {
 	}
 }
 
-// This token has the same key. It is valid in 127.74.0.0/24 until 2100.
+// These tokens have the same key. They are valid in 127.74.0.0/24 until 2100.
 func TestStoredTokenKeepsItsLimits(t *testing.T) {
-	token, err := os.ReadFile(private(t, "token-44ff5e1.txt"))
+	for _, file := range []string{"token-44ff5e1.txt", "token-1cfeb92d.txt"} {
+		t.Run(file, func(t *testing.T) { testTokenLimits(t, file) })
+	}
+}
+
+func testTokenLimits(t *testing.T, file string) {
+	token, err := os.ReadFile(private(t, file))
 	check(t, err)
 	testenv.Virtual(t, func(t *testing.T) {
 		admit := security.RequireToken("stored", ed25519.NewKeyFromSeed(make([]byte, 32)).Public().(ed25519.PublicKey))

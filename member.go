@@ -5,7 +5,7 @@ import (
 	"iter"
 	"slices"
 
-	"github.com/swim-go/swim/internal/directory"
+	"github.com/swim-go/swim/internal/node/directory"
 	"github.com/swim-go/swim/wire"
 )
 

@@ -16,8 +16,8 @@ import (
 	"unsafe"
 
 	"github.com/swim-go/swim/internal/core"
-	"github.com/swim-go/swim/internal/directory"
 	"github.com/swim-go/swim/internal/node"
+	"github.com/swim-go/swim/internal/node/directory"
 	"github.com/swim-go/swim/internal/node/support"
 	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/transport"

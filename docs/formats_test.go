@@ -21,9 +21,9 @@ import (
 	"golang.org/x/crypto/chacha20poly1305"
 
 	"github.com/swim-go/swim/codec"
-	"github.com/swim-go/swim/internal/compress"
-	"github.com/swim-go/swim/internal/envelope"
 	"github.com/swim-go/swim/internal/protocol"
+	"github.com/swim-go/swim/internal/protocol/compress"
+	"github.com/swim-go/swim/internal/protocol/envelope"
 	"github.com/swim-go/swim/security"
 	"github.com/swim-go/swim/wire"
 )

@@ -6,7 +6,7 @@ import (
 	"net"
 	"time"
 
-	"github.com/swim-go/swim/internal/unwrap"
+	"github.com/swim-go/swim/internal/layer/unwrap"
 )
 
 // errUnmet reports a node that has not called Meet.

@@ -8,7 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/swim-go/swim/internal/guest"
+	"github.com/swim-go/swim/internal/layer/compat"
 	"github.com/swim-go/swim/wire"
 )
 
@@ -47,7 +47,9 @@ const (
 		"SWIM_ANY_LABEL=on; in interop.Config, set AnyLabel instead of LabelRemoved"
 )
 
-func mismatch(problem, remedy string) error { return &guest.Mismatch{Problem: problem, Remedy: remedy} }
+func mismatch(problem, remedy string) error {
+	return &compat.Mismatch{Problem: problem, Remedy: remedy}
+}
 
 func unknownCompression(algorithm uint64) error {
 	return mismatch(fmt.Sprintf("unknown compression algorithm %d", algorithm),
@@ -93,7 +95,7 @@ func (t *Transport) warn(event, from string, err error) {
 	if t.cfg.LabelRemoved && errors.Is(err, errLabel) {
 		err = errLabelLeft // this node drops its own label too
 	}
-	m, known := errors.AsType[*guest.Mismatch](err)
+	m, known := errors.AsType[*compat.Mismatch](err)
 	switch {
 	case known && t.warnings.allow(warning{event, m.Problem}):
 		t.host.Warn(event, "from", from, "error", m.Problem, "remedy", t.remedy(m))
@@ -104,7 +106,7 @@ func (t *Transport) warn(event, from string, err error) {
 
 // remedy returns the remedy for a warning. It offers anyLabelRemedy only once,
 // since that also admits other clusters.
-func (t *Transport) remedy(m *guest.Mismatch) string {
+func (t *Transport) remedy(m *compat.Mismatch) string {
 	if m == errLabelLeft && !t.warnings.anyLabel.Swap(true) {
 		return anyLabelRemedy
 	}
@@ -114,7 +116,7 @@ func (t *Transport) remedy(m *guest.Mismatch) string {
 // warnOfStream logs an error in the content of a stream. Streams that end early
 // are common, and the node counts them.
 func (t *Transport) warnOfStream(conn net.Conn, err error) {
-	if _, ok := errors.AsType[*guest.Mismatch](err); ok {
+	if _, ok := errors.AsType[*compat.Mismatch](err); ok {
 		t.warn("dropped a stream", fmt.Sprint(conn.RemoteAddr()), err)
 	}
 }
@@ -128,7 +130,7 @@ const explainTime = 100 * time.Millisecond
 // and other programs get no response.
 func (a *accepted) receiveOrExplain() (*wire.Message, error) {
 	request, err := a.receive()
-	if m, ok := errors.AsType[*guest.Mismatch](err); ok && m != errLabel && m != errMalformed && m != errOtherName {
+	if m, ok := errors.AsType[*compat.Mismatch](err); ok && m != errLabel && m != errMalformed && m != errOtherName {
 		_ = a.conn.SetWriteDeadline(time.Now().Add(explainTime))
 		_, _ = a.conn.Write(a.t.wrapStream(appendError(nil, m.Error()), false))
 	}

@@ -8,8 +8,8 @@ import (
 	"os"
 	"time"
 
+	"github.com/swim-go/swim/internal/layer/unwrap"
 	"github.com/swim-go/swim/internal/protocol"
-	"github.com/swim-go/swim/internal/unwrap"
 	"github.com/swim-go/swim/transport"
 	"github.com/swim-go/swim/wire"
 )

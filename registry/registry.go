@@ -28,7 +28,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim"
-	"github.com/swim-go/swim/internal/nest"
+	"github.com/swim-go/swim/internal/layer/nest"
 )
 
 // Options configures a [Registry].

@@ -5,7 +5,7 @@ package security
 import (
 	"testing"
 
-	"github.com/swim-go/swim/internal/envelope"
+	"github.com/swim-go/swim/internal/protocol/envelope"
 )
 
 // With the race detector, pools drop their content, so the counts below would

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/swim-go/swim/internal/envelope"
+	"github.com/swim-go/swim/internal/protocol/envelope"
 )
 
 // sizes are a ping with a few claims, and a full packet.

@@ -3,7 +3,7 @@ package security
 import (
 	"time"
 
-	"github.com/swim-go/swim/internal/host"
+	"github.com/swim-go/swim/internal/testhook"
 )
 
 // vouchedFor is the time for which a clock that peers agreed with is trusted
@@ -54,7 +54,7 @@ type reading struct {
 var started = time.Now()
 
 func systemTime() func() (int64, time.Duration) {
-	h := host.Next.Load()
+	h := testhook.Next.Load()
 	return func() (int64, time.Duration) {
 		now := time.Now()
 		return h.Wall(now).Unix(), now.Sub(started)

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/swim-go/swim/internal/envelope"
+	"github.com/swim-go/swim/internal/protocol/envelope"
 	"github.com/swim-go/swim/internal/test/testenv"
 )
 

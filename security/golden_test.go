@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/swim-go/swim/internal/envelope"
+	"github.com/swim-go/swim/internal/protocol/envelope"
 )
 
 var rewrite = flag.Bool("rewrite", false, "write the vectors of the newest version in testdata anew")

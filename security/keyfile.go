@@ -7,7 +7,7 @@ import (
 	"runtime"
 	"strings"
 
-	"github.com/swim-go/swim/internal/textfile"
+	"github.com/swim-go/swim/internal/files"
 )
 
 // maxKeyFileBytes is the maximum size of a key file: enough for maxKeys keys,
@@ -29,7 +29,7 @@ func LoadKeyring(path string) (*Keyring, error) {
 // Reload replaces the keys with those of a key file. On an error nothing
 // changes.
 func (k *Keyring) Reload(path string) error {
-	file, err := textfile.Read(path, maxKeyFileBytes, func(info os.FileInfo) error { return checkKeyFile(path, info, runtime.GOOS) })
+	file, err := files.Read(path, maxKeyFileBytes, func(info os.FileInfo) error { return checkKeyFile(path, info, runtime.GOOS) })
 	if err != nil {
 		return fmt.Errorf("swim: key file: %w", err)
 	}
@@ -59,7 +59,7 @@ func checkRegular(path string, info os.FileInfo) error {
 
 // parseKeys returns the keys of a file. An error names the file and the line, and
 // does not show any text of the file.
-func parseKeys(file textfile.File) ([]Key, error) {
+func parseKeys(file files.File) ([]Key, error) {
 	items, err := file.List()
 	if err != nil {
 		return nil, err
@@ -73,7 +73,7 @@ func parseKeys(file textfile.File) ([]Key, error) {
 		key, err := ParseKey(item.Value)
 		switch {
 		case err != nil && item.HasSeveral():
-			return nil, file.Errorf(item.Line, "%w", textfile.ErrSeveral)
+			return nil, file.Errorf(item.Line, "%w", files.ErrSeveral)
 		case err != nil:
 			return nil, file.Errorf(item.Line, "%s", strings.TrimPrefix(err.Error(), "swim: "))
 		case lines[key] != 0:

@@ -8,8 +8,7 @@ import (
 	"io/fs"
 	"slices"
 
-	"github.com/swim-go/swim/internal/atomicfile"
-	"github.com/swim-go/swim/internal/textfile"
+	"github.com/swim-go/swim/internal/files"
 )
 
 // Save writes the keys to a key file as UTF-8, replacing it in one step. Only the
@@ -32,14 +31,14 @@ func (k *Keyring) Save(path string) error {
 }
 
 func saveKeys(path string, keys []Key) error {
-	old, err := textfile.Read(path, maxKeyFileBytes, func(info fs.FileInfo) error { return checkRegular(path, info) })
-	large := errors.Is(err, textfile.ErrTooLarge)
+	old, err := files.Read(path, maxKeyFileBytes, func(info fs.FileInfo) error { return checkRegular(path, info) })
+	large := errors.Is(err, files.ErrTooLarge)
 	if err != nil && !large && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
 	layout, err := readLayout(old)
 	if err != nil || large {
-		if _, err := atomicfile.SetAside(path); err != nil {
+		if _, err := files.SetAside(path); err != nil {
 			return err
 		}
 	}
@@ -47,7 +46,7 @@ func saveKeys(path string, keys []Key) error {
 	if len(text) > maxKeyFileBytes {
 		return fmt.Errorf("%s would have more than the limit of %d bytes; shorten its comments", path, maxKeyFileBytes)
 	}
-	return atomicfile.Write(path, text)
+	return files.Write(path, text)
 }
 
 // keyLayout is all of a key file that has to stay when its keys change.
@@ -63,7 +62,7 @@ type keyNote struct {
 	above, beside string
 }
 
-func readLayout(file textfile.File) (keyLayout, error) {
+func readLayout(file files.File) (keyLayout, error) {
 	items, err := file.List()
 	if err != nil {
 		return keyLayout{}, err

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/swim-go/swim/internal/textfile"
+	"github.com/swim-go/swim/internal/files"
 )
 
 func keyFile(t testing.TB, text string) string {
@@ -150,7 +150,7 @@ func FuzzKeyFile(f *testing.F) {
 	f.Add(key + "\n" + key)
 	f.Add("\n\n#\n")
 	f.Fuzz(func(t *testing.T, text string) {
-		keys, err := parseKeys(textfile.File{Text: text})
+		keys, err := parseKeys(files.File{Text: text})
 		if err != nil {
 			if err == nil || keys != nil {
 				t.Fatalf("%v, %v", keys, err)
@@ -161,11 +161,11 @@ func FuzzKeyFile(f *testing.F) {
 		if err := ring.check(); err != nil {
 			t.Fatalf("a file that reads and is no keyring: %v", err)
 		}
-		layout, err := readLayout(textfile.File{Text: text})
+		layout, err := readLayout(files.File{Text: text})
 		if err != nil {
 			t.Fatal(err)
 		}
-		if reread, err := parseKeys(textfile.File{Text: string(layout.format(keys))}); err != nil || !slices.Equal(reread, keys) {
+		if reread, err := parseKeys(files.File{Text: string(layout.format(keys))}); err != nil || !slices.Equal(reread, keys) {
 			t.Fatalf("written again it reads as %v, %v", reread, err)
 		}
 	})

@@ -8,7 +8,7 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"github.com/swim-go/swim/internal/secret"
+	"github.com/swim-go/swim/internal/files/secret"
 )
 
 // maxKeys is the maximum number of keys in a keyring. A rotation needs two.

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/swim-go/swim/internal/envelope"
+	"github.com/swim-go/swim/internal/protocol/envelope"
 )
 
 func TestKeyring(t *testing.T) {

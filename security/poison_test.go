@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/swim-go/swim/internal/envelope"
+	"github.com/swim-go/swim/internal/protocol/envelope"
 )
 
 // An attacker whose key has been removed cannot silence a member.

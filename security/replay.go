@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/swim-go/swim/internal/envelope"
+	"github.com/swim-go/swim/internal/protocol/envelope"
 )
 
 // arrival is a message that has opened, with the content of its prefix.

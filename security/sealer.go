@@ -10,8 +10,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/swim-go/swim/internal/envelope"
-	"github.com/swim-go/swim/internal/unwrap"
+	"github.com/swim-go/swim/internal/layer/unwrap"
+	"github.com/swim-go/swim/internal/protocol/envelope"
 )
 
 // A sealed message, with numbers in network byte order:

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/swim-go/swim/internal/envelope"
+	"github.com/swim-go/swim/internal/protocol/envelope"
 )
 
 func FuzzOpenHMAC(f *testing.F)              { fuzzOpen(f, NewHMAC) }

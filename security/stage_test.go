@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"testing"
 
-	"github.com/swim-go/swim/internal/envelope"
+	"github.com/swim-go/swim/internal/protocol/envelope"
 )
 
 var stages = []Stage{AcceptSealed, SendSealed, RequireSealed}

@@ -13,8 +13,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/swim-go/swim/internal/address"
-	"github.com/swim-go/swim/internal/sockerr"
+	"github.com/swim-go/swim/internal/net/address"
+	"github.com/swim-go/swim/internal/net/sockerr"
 )
 
 const (

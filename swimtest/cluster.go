@@ -15,9 +15,9 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 	"github.com/swim-go/swim"
-	"github.com/swim-go/swim/internal/memnet"
+	"github.com/swim-go/swim/internal/layer/unwrap"
 	"github.com/swim-go/swim/internal/node"
-	"github.com/swim-go/swim/internal/unwrap"
+	"github.com/swim-go/swim/internal/testhook"
 	"github.com/swim-go/swim/transport"
 )
 
@@ -211,7 +211,7 @@ func (c *Cluster) join(n *swim.Node, addr string) {
 		if _, paused := c.paused[other]; !runs && !paused {
 			continue
 		}
-		if all = append(all, seed); runs && !memnet.Cut(c.Network, addr, c.addrs[i]) {
+		if all = append(all, seed); runs && !testhook.Cut(c.Network, addr, c.addrs[i]) {
 			if err := n.Join(c.t.Context(), seed); err != nil {
 				c.t.Fatalf("%s joins: %v", n.Local().Name, err)
 			}

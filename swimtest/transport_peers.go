@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim"
-	"github.com/swim-go/swim/internal/unwrap"
+	"github.com/swim-go/swim/internal/layer/unwrap"
 )
 
 const (

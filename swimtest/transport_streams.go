@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim"
-	"github.com/swim-go/swim/internal/sockerr"
+	"github.com/swim-go/swim/internal/net/sockerr"
 )
 
 const (

@@ -8,7 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/swim-go/swim/internal/unwrap"
+	"github.com/swim-go/swim/internal/layer/unwrap"
 )
 
 // maxTunnels is the maximum number of connections, such as those of crypto/tls,

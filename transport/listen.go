@@ -4,8 +4,8 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/swim-go/swim/internal/address"
-	"github.com/swim-go/swim/internal/sockerr"
+	"github.com/swim-go/swim/internal/net/address"
+	"github.com/swim-go/swim/internal/net/sockerr"
 )
 
 const (

@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"sync"
 
-	"github.com/swim-go/swim/internal/address"
+	"github.com/swim-go/swim/internal/net/address"
 )
 
 const (

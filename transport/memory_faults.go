@@ -4,7 +4,7 @@ import (
 	"math/rand/v2"
 	"time"
 
-	"github.com/swim-go/swim/internal/memnet"
+	"github.com/swim-go/swim/internal/testhook"
 )
 
 // Faults describes how a link treats packets. The zero value is a perfect link.
@@ -174,7 +174,7 @@ func (n *MemoryNetwork) Heal() {
 }
 
 func init() {
-	memnet.Cut = func(network any, a, b string) bool {
+	testhook.Cut = func(network any, a, b string) bool {
 		n := network.(*MemoryNetwork)
 		n.mu.Lock()
 		defer n.mu.Unlock()

@@ -8,7 +8,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/swim-go/swim/internal/address"
+	"github.com/swim-go/swim/internal/net/address"
 )
 
 // DialStream opens a stream to an address. As with TCP, this does not wait

@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/swim-go/swim/internal/netaddr"
+	"github.com/swim-go/swim/internal/net/netaddr"
 )
 
 // errShed: a connection was closed to make room for another.

@@ -3,7 +3,7 @@ package transport
 import (
 	"net/netip"
 
-	"github.com/swim-go/swim/internal/netaddr"
+	"github.com/swim-go/swim/internal/net/netaddr"
 )
 
 // gate limits the number of connections, in total and for each host, and counts

@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/swim-go/swim/internal/address"
+	"github.com/swim-go/swim/internal/net/address"
 )
 
 // arrivedPackets is the number of packets that wait to be read. When it is
@@ -91,7 +91,7 @@ func (t *TCP) read(p []byte) (n int, from, identity string, err error) {
 		n, from, identity = copy(p, a.data), a.from, a.identity
 		t.room.Put(a)
 		if t.secure != nil {
-			t.secure.ledger.NotePacket(p[:n], from, identity)
+			t.secure.idCache.NotePacket(p[:n], from, identity)
 		}
 		return n, from, identity, nil
 	case <-t.closing.Done():
@@ -155,7 +155,7 @@ func (t *TCP) close(reason error) {
 	// reason.
 	t.end(reason)
 	if t.secure != nil {
-		t.secure.ledger.Close()
+		t.secure.idCache.Close()
 	}
 	t.closeListener()
 }

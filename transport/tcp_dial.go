@@ -10,8 +10,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/swim-go/swim/internal/address"
-	"github.com/swim-go/swim/internal/sockerr"
+	"github.com/swim-go/swim/internal/net/address"
+	"github.com/swim-go/swim/internal/net/sockerr"
 )
 
 // errUnopened: a connection could not be opened, or the peer did not accept it.

@@ -9,7 +9,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/swim-go/swim/internal/address"
+	"github.com/swim-go/swim/internal/net/address"
 )
 
 // maxForeignClose is the maximum time to wait for the Close of

@@ -10,7 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/swim-go/swim/internal/ledger"
+	"github.com/swim-go/swim/internal/layer/idcache"
 )
 
 // TLS is a [TCP] over TLS 1.3, in which both sides need a certificate of the
@@ -46,7 +46,7 @@ func ListenTLS(c TLSConfig) (*TLS, error) {
 	if err := t.listen(c.TCPConfig); err != nil {
 		return nil, err
 	}
-	k.ledger = ledger.Open(t, t.Addr())
+	k.idCache = idcache.Open(t, t.Addr())
 	go t.accept()
 	return t, nil
 }
@@ -88,7 +88,7 @@ var errAged = fmt.Errorf("%w: the connection has reached its age", errIdle)
 type credentials struct {
 	MutualTLS
 	maxAge   time.Duration
-	ledger   *ledger.Ledger
+	idCache  *idcache.Cache
 	rejected atomic.Pointer[func(peer string, err error)]
 }
 
@@ -102,10 +102,10 @@ func (k *credentials) report(peer string, err error) {
 	}
 }
 
-// noted puts a stream into the ledger, and returns it. k is nil without TLS.
+// noted puts a stream into the identity cache, and returns it. k is nil without TLS.
 func (k *credentials) noted(stream net.Conn) net.Conn {
 	if s, ok := stream.(*tlsStream); ok {
-		k.ledger.NoteStream(fmt.Sprint(s.RemoteAddr()), s.PeerIdentity())
+		k.idCache.NoteStream(fmt.Sprint(s.RemoteAddr()), s.PeerIdentity())
 	}
 	return stream
 }

@@ -9,7 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/swim-go/swim/internal/ledger"
+	"github.com/swim-go/swim/internal/layer/idcache"
 )
 
 // MutualTLS verifies peers by the rules of [TLS], for a transport of your own.
@@ -112,7 +112,7 @@ func ExplainHandshake(err error) (rejection bool, explained error) {
 // packet is returned, stream with the RemoteAddr of each stream that is dialed
 // or accepted, and stop in Close. All three can be called concurrently.
 func TrackIdentities(t interface{ Addr() string }) (packet func(p []byte, from, identity string), stream func(remote, identity string), stop func()) {
-	l := ledger.Open(t, t.Addr())
+	l := idcache.Open(t, t.Addr())
 	return l.NotePacket, l.NoteStream, l.Close
 }
 

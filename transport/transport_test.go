@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/swim-go/swim/internal/address"
+	"github.com/swim-go/swim/internal/net/address"
 	"github.com/swim-go/swim/internal/test/testenv"
 )
 

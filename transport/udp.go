@@ -9,8 +9,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/swim-go/swim/internal/address"
-	"github.com/swim-go/swim/internal/sockerr"
+	"github.com/swim-go/swim/internal/net/address"
+	"github.com/swim-go/swim/internal/net/sockerr"
 )
 
 // UDP sends packets as UDP datagrams and streams over TCP connections, both on

@@ -6,7 +6,7 @@ import (
 	"net"
 	"time"
 
-	"github.com/swim-go/swim/internal/address"
+	"github.com/swim-go/swim/internal/net/address"
 )
 
 const (

@@ -10,7 +10,7 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/swim-go/swim/internal/address"
+	"github.com/swim-go/swim/internal/net/address"
 )
 
 func TestListenUDPErrors(t *testing.T) {

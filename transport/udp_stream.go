@@ -6,7 +6,7 @@ import (
 	"net"
 	"net/netip"
 
-	"github.com/swim-go/swim/internal/address"
+	"github.com/swim-go/swim/internal/net/address"
 )
 
 // DialStream opens a TCP connection to an "ip:port" that packets are sent to.

@@ -11,7 +11,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/swim-go/swim/internal/address"
+	"github.com/swim-go/swim/internal/net/address"
 )
 
 // TestUDPBinds listens in all ways there are and expects packets and streams at

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/swim-go/swim/codec"
-	"github.com/swim-go/swim/internal/envelope"
 	"github.com/swim-go/swim/internal/protocol"
+	"github.com/swim-go/swim/internal/protocol/envelope"
 	"github.com/swim-go/swim/wire"
 )
 

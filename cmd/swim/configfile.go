@@ -10,8 +10,8 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/swim-go/swim/internal/secret"
-	"github.com/swim-go/swim/internal/textfile"
+	"github.com/swim-go/swim/internal/files"
+	"github.com/swim-go/swim/internal/files/secret"
 )
 
 // maxConfigBytes is the maximum size of the file of -config.
@@ -22,7 +22,7 @@ func (o *sources) readConfig(path string) (all []setting, err error) {
 	if path == "" {
 		return nil, nil
 	}
-	file, err := textfile.Read(path, maxConfigBytes, nil)
+	file, err := files.Read(path, maxConfigBytes, nil)
 	if err != nil {
 		return nil, fmt.Errorf("swim: -config: %w", err)
 	}
@@ -54,7 +54,7 @@ func configError(path string, line int, name string, err error) error {
 }
 
 // settingsOf returns the values in a field of the file.
-func settingsOf(field textfile.Field) (settings []setting, err error) {
+func settingsOf(field files.Field) (settings []setting, err error) {
 	s, values := setting{name: field.Name, line: field.Line}, []json.RawMessage{field.Value}
 	if s.name == "tags" { // as serf calls them
 		s.name = "tag"
@@ -81,8 +81,8 @@ func settingsOf(field textfile.Field) (settings []setting, err error) {
 }
 
 // tagsOf returns the tags in a field that has an object.
-func tagsOf(field textfile.Field) (settings []setting, err error) {
-	pairs, err := textfile.File{Text: string(field.Value)}.Fields()
+func tagsOf(field files.Field) (settings []setting, err error) {
+	pairs, err := files.File{Text: string(field.Value)}.Fields()
 	if err != nil {
 		return nil, err
 	}

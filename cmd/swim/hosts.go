@@ -10,8 +10,8 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/swim-go/swim/internal/address"
 	"github.com/swim-go/swim/internal/control"
+	"github.com/swim-go/swim/internal/net/address"
 )
 
 // hosts has the values of -http-hosts, as hostOf returns them.

@@ -27,7 +27,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/swim-go/swim/internal/secret"
+	"github.com/swim-go/swim/internal/files/secret"
 )
 
 // command is one command. prepare adds its flags and returns the function that

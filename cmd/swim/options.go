@@ -15,8 +15,8 @@ import (
 
 	"github.com/swim-go/swim"
 	"github.com/swim-go/swim/cmd/swim/internal/script"
-	"github.com/swim-go/swim/internal/address"
-	"github.com/swim-go/swim/internal/secret"
+	"github.com/swim-go/swim/internal/files/secret"
+	"github.com/swim-go/swim/internal/net/address"
 	"github.com/swim-go/swim/seeds"
 	"github.com/swim-go/swim/tags"
 )

@@ -15,7 +15,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/swim-go/swim/internal/control"
-	"github.com/swim-go/swim/internal/textfile"
+	"github.com/swim-go/swim/internal/files"
 	"github.com/swim-go/swim/query"
 )
 
@@ -199,8 +199,8 @@ func readPayload(text string) (control.Payload, error) {
 	if text != "-" {
 		return control.NewPayload([]byte(text)), nil
 	}
-	all, err := textfile.ReadAll(os.Stdin, control.MaxPayloadBytes)
-	if errors.Is(err, textfile.ErrTooLarge) {
+	all, err := files.ReadAll(os.Stdin, control.MaxPayloadBytes)
+	if errors.Is(err, files.ErrTooLarge) {
 		err = fmt.Errorf("swim: the standard input is %w; send less: an agent takes payloads of up to 1 MiB", err)
 	}
 	return control.NewPayload(all), err

@@ -13,7 +13,7 @@ import (
 
 	"github.com/swim-go/swim"
 	"github.com/swim-go/swim/internal/control"
-	"github.com/swim-go/swim/internal/secret"
+	"github.com/swim-go/swim/internal/files/secret"
 	"github.com/swim-go/swim/security"
 	"github.com/swim-go/swim/transport"
 )

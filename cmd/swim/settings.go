@@ -11,7 +11,7 @@ import (
 	"time"
 	"unicode/utf8"
 
-	"github.com/swim-go/swim/internal/secret"
+	"github.com/swim-go/swim/internal/files/secret"
 )
 
 // setting is one value of a flag, as it was written.

@@ -13,9 +13,9 @@ import (
 	"strings"
 
 	"github.com/swim-go/swim"
-	"github.com/swim-go/swim/internal/address"
-	"github.com/swim-go/swim/internal/secret"
-	"github.com/swim-go/swim/internal/textfile"
+	"github.com/swim-go/swim/internal/files"
+	"github.com/swim-go/swim/internal/files/secret"
+	"github.com/swim-go/swim/internal/net/address"
 	"github.com/swim-go/swim/transport"
 )
 
@@ -177,7 +177,7 @@ func readCertificates(flag, path string) (all []*x509.Certificate, err error) {
 }
 
 func readPEM(flag, path string) ([]byte, error) {
-	file, err := textfile.Read(path, maxPEMBytes, func(info fs.FileInfo) error {
+	file, err := files.Read(path, maxPEMBytes, func(info fs.FileInfo) error {
 		if !info.Mode().IsRegular() { // a pipe would block a reload
 			return fmt.Errorf("%s is not a regular file", secret.HidePath(path))
 		}

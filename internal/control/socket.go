@@ -11,7 +11,7 @@ import (
 	"sync"
 	"syscall"
 
-	"github.com/swim-go/swim/internal/sockerr"
+	"github.com/swim-go/swim/internal/net/sockerr"
 )
 
 // Listen listens on a Unix socket that only the user of this process can open.

@@ -4,8 +4,8 @@ import (
 	"context"
 	"time"
 
-	"github.com/swim-go/swim/internal/address"
-	"github.com/swim-go/swim/internal/netaddr"
+	"github.com/swim-go/swim/internal/net/address"
+	"github.com/swim-go/swim/internal/net/netaddr"
 )
 
 // SetAdvertise replaces the address that this node announces.

@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/swim-go/swim/internal/netaddr"
+	"github.com/swim-go/swim/internal/net/netaddr"
 )
 
 // warnIfExposed warns once that the node trusts the network, as soon as other

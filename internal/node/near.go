@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/swim-go/swim/internal/directory"
+	"github.com/swim-go/swim/internal/node/directory"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/tags"
 )

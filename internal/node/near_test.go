@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/swim-go/swim/internal/directory"
+	"github.com/swim-go/swim/internal/node/directory"
 	"github.com/swim-go/swim/wire"
 )
 

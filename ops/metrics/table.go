@@ -9,7 +9,7 @@ import (
 	"unicode"
 
 	"github.com/swim-go/swim"
-	"github.com/swim-go/swim/internal/envelope"
+	"github.com/swim-go/swim/internal/protocol/envelope"
 )
 
 // metric is one row of the table.

@@ -16,8 +16,8 @@ import (
 	"time"
 
 	"github.com/swim-go/swim"
-	"github.com/swim-go/swim/internal/address"
-	"github.com/swim-go/swim/internal/envelope"
+	"github.com/swim-go/swim/internal/net/address"
+	"github.com/swim-go/swim/internal/protocol/envelope"
 	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/security"
 	"github.com/swim-go/swim/seeds"

@@ -8,9 +8,9 @@ import (
 	"github.com/swim-go/swim"
 	"github.com/swim-go/swim/codec"
 	"github.com/swim-go/swim/disseminator"
-	"github.com/swim-go/swim/internal/compress"
-	"github.com/swim-go/swim/internal/envelope"
 	"github.com/swim-go/swim/internal/protocol"
+	"github.com/swim-go/swim/internal/protocol/compress"
+	"github.com/swim-go/swim/internal/protocol/envelope"
 	"github.com/swim-go/swim/security"
 	"github.com/swim-go/swim/wire"
 )

@@ -8,7 +8,7 @@ import (
 	"fmt"
 	"net"
 
-	"github.com/swim-go/swim/internal/sockerr"
+	"github.com/swim-go/swim/internal/net/sockerr"
 )
 
 // The errors that users compare with. Their contracts are in errors.go of the

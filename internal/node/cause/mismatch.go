@@ -5,8 +5,8 @@ import (
 	"errors"
 	"strings"
 
-	"github.com/swim-go/swim/internal/envelope"
 	"github.com/swim-go/swim/internal/node/support"
+	"github.com/swim-go/swim/internal/protocol/envelope"
 )
 
 // Reasons of refusals without a counter of their own in Counters.

@@ -8,7 +8,7 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/swim-go/swim/internal/envelope"
+	"github.com/swim-go/swim/internal/protocol/envelope"
 )
 
 func TestTypesGoBeforeText(t *testing.T) {

@@ -7,8 +7,8 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/swim-go/swim/internal/envelope"
 	"github.com/swim-go/swim/internal/node/support"
+	"github.com/swim-go/swim/internal/protocol/envelope"
 )
 
 // If a node cannot use the request on a stream, it responds with a rejection: a

@@ -6,7 +6,7 @@ import (
 	"regexp"
 	"testing"
 
-	"github.com/swim-go/swim/internal/envelope"
+	"github.com/swim-go/swim/internal/protocol/envelope"
 )
 
 // The numbers of rejections are part of the wire format, and its page has them.

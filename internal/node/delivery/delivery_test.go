@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/swim-go/swim/internal/core"
-	"github.com/swim-go/swim/internal/directory"
+	"github.com/swim-go/swim/internal/node/directory"
 	"github.com/swim-go/swim/internal/node/support"
 	"github.com/swim-go/swim/wire"
 )

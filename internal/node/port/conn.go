@@ -11,7 +11,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/swim-go/swim/internal/unwrap"
+	"github.com/swim-go/swim/internal/layer/unwrap"
 )
 
 // The node uses the streams of a Transport only through a conn, because a
@@ -69,7 +69,7 @@ type conn struct {
 
 	// The results of traceStream.
 	origin net.Conn // a stream in a field of Conn that knows the peer, or nil
-	name   string   // of the peer in a ledger, if traced is set
+	name   string   // of the peer in an identity cache, if traced is set
 	traced bool
 
 	mu               sync.Mutex // orders deadlines, so that none undoes the deadline of Close

@@ -4,7 +4,7 @@ import (
 	"net"
 	"net/netip"
 
-	"github.com/swim-go/swim/internal/unwrap"
+	"github.com/swim-go/swim/internal/layer/unwrap"
 )
 
 // Where packets travel in connections, a proxy that restarts looks like the end

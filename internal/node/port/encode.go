@@ -5,9 +5,9 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/swim-go/swim/internal/compress"
 	"github.com/swim-go/swim/internal/node/cause"
 	"github.com/swim-go/swim/internal/protocol"
+	"github.com/swim-go/swim/internal/protocol/compress"
 	"github.com/swim-go/swim/wire"
 )
 

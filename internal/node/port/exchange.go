@@ -9,10 +9,10 @@ import (
 	"time"
 
 	"github.com/swim-go/swim/internal/core"
-	"github.com/swim-go/swim/internal/envelope"
 	"github.com/swim-go/swim/internal/node/cause"
 	"github.com/swim-go/swim/internal/node/support"
 	"github.com/swim-go/swim/internal/protocol"
+	"github.com/swim-go/swim/internal/protocol/envelope"
 	"github.com/swim-go/swim/wire"
 )
 

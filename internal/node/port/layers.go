@@ -3,10 +3,10 @@ package port
 import (
 	"reflect"
 
-	"github.com/swim-go/swim/internal/envelope"
-	"github.com/swim-go/swim/internal/guest"
-	"github.com/swim-go/swim/internal/ledger"
-	"github.com/swim-go/swim/internal/unwrap"
+	"github.com/swim-go/swim/internal/layer/compat"
+	"github.com/swim-go/swim/internal/layer/idcache"
+	"github.com/swim-go/swim/internal/layer/unwrap"
+	"github.com/swim-go/swim/internal/protocol/envelope"
 	"github.com/swim-go/swim/transport"
 )
 
@@ -20,7 +20,7 @@ type Layers struct {
 	Transport Transport
 	Envelope  *envelope.Envelope // has the Sealer, if there is one
 	Streams   StreamTransport    // nil if the Transport has no streams
-	Guest     guest.Transport    // nil unless the cluster has another protocol
+	Guest     compat.Transport   // nil unless the cluster has another protocol
 
 	// readPacket reads the next packet. The identity of its sender is "" unless
 	// tellsNames is set.
@@ -34,11 +34,11 @@ type Layers struct {
 	// onRejection registers a function for rejected credentials. It may be nil.
 	onRejection func(func(peer string, err error))
 
-	// ledgers has the names that the transports in a wrapper have verified.
-	ledgers ledger.Set
+	// idCaches has the names that the transports in a wrapper have verified.
+	idCaches idcache.Set
 
 	tellsNames bool // the Transport has a method ReadPacketIdentity
-	traces     bool // a ledger may have a name that readPacket lacks
+	traces     bool // an identity cache may have a name that readPacket lacks
 	Identifies bool // the Transport, or the only one in it, verifies names
 	Connected  bool // packets use connections, like streams
 	AnyPort    bool // they also come from any port of a host
@@ -76,7 +76,7 @@ func ReadLayers(t Transport, sealer envelope.Sealer, cluster string) *Layers {
 		},
 	}
 	l.Streams, _ = t.(StreamTransport)
-	l.Guest, _ = unwrap.Find[guest.Transport](t)
+	l.Guest, _ = unwrap.Find[compat.Transport](t)
 	_, l.inMemory = t.(*transport.Memory)
 	l.OverMemory = unwrap.Holds[*transport.Memory](t)
 	l.findNames(t)

@@ -5,14 +5,14 @@ import (
 	"net"
 	"slices"
 
-	"github.com/swim-go/swim/internal/ledger"
+	"github.com/swim-go/swim/internal/layer/idcache"
+	"github.com/swim-go/swim/internal/layer/unwrap"
 	"github.com/swim-go/swim/internal/node/cause"
-	"github.com/swim-go/swim/internal/unwrap"
 	"github.com/swim-go/swim/transport"
 )
 
 // The port finds the verified name behind each packet and stream. The Transport
-// tells it, or else the ledgers of the transports that it wraps.
+// tells it, or else the identity caches of the transports that it wraps.
 
 const (
 	// unidentified is the identity of a stream that fails checkIdentity. No
@@ -28,7 +28,7 @@ func (l *Layers) findNames(t Transport) {
 	if t, ok := t.(identifier); ok {
 		l.readPacket, l.tellsNames, l.Identifies = t.ReadPacketIdentity, true, true
 	}
-	if own := ledger.Of(t); own != nil && l.tellsNames { // there is no wrapper
+	if own := idcache.Of(t); own != nil && l.tellsNames { // there is no wrapper
 		own[0].Discard()
 		return
 	}
@@ -36,21 +36,21 @@ func (l *Layers) findNames(t Transport) {
 		return
 	}
 	held := slices.Collect(unwrap.Held(t))
-	l.ledgers, l.Identifies = ledger.Of(held...), l.tellsNames || TracesNames(t)
+	l.idCaches, l.Identifies = idcache.Of(held...), l.tellsNames || TracesNames(t)
 	// If each wrapper passes on names, an empty name is meant.
-	l.traces = l.ledgers == nil || slices.ContainsFunc(held, func(t Transport) bool { _, ok := t.(identifier); return !ok })
+	l.traces = l.idCaches == nil || slices.ContainsFunc(held, func(t Transport) bool { _, ok := t.(identifier); return !ok })
 	// A plain transport may have the address of an unrelated transport, in memory
 	// or with another protocol.
-	if l.ledgers == nil && !slices.ContainsFunc(held, isShipped) {
-		l.ledgers = ledger.At(t.Addr())
+	if l.idCaches == nil && !slices.ContainsFunc(held, isShipped) {
+		l.idCaches = idcache.At(t.Addr())
 	}
 }
 
-// TracesNames reports whether a wrapper shows a transport with a ledger, and no
+// TracesNames reports whether a wrapper shows a transport with an identity cache, and no
 // other source of packets.
 func TracesNames(t Transport) bool {
 	held := slices.Collect(unwrap.Held(t))
-	return ledger.Of(held...) != nil && !slices.ContainsFunc(held, unwrap.Mixes)
+	return idcache.Of(held...) != nil && !slices.ContainsFunc(held, unwrap.Mixes)
 }
 
 func isShipped(t Transport) bool {
@@ -61,14 +61,14 @@ func isShipped(t Transport) bool {
 	return false
 }
 
-// wrapsNames reports whether a ledger is known to be behind the Transport.
-func (p *Port) wrapsNames() bool { return p.layers.ledgers != nil || p.tracedName.Load() }
+// wrapsNames reports whether an identity cache is known to be behind the Transport.
+func (p *Port) wrapsNames() bool { return p.layers.idCaches != nil || p.tracedName.Load() }
 
 // tracePacket returns the name of the sender of a packet for which the Transport
 // has told none. A packet of unknown origin passes: only the wrapper can cause
 // that, and to drop it would end a cluster that runs.
 func (p *Port) tracePacket(packet []byte, from string) string {
-	name, traced := p.layers.ledgers.Packet(packet, from)
+	name, traced := p.layers.idCaches.Packet(packet, from)
 	if traced {
 		p.tracedName.Store(true)
 	} else if p.wrapsNames() && !p.warnedOfPackets.Swap(true) {
@@ -79,13 +79,13 @@ func (p *Port) tracePacket(packet []byte, from string) string {
 
 // traceStream finds the origin of a new stream, which may be a wrapper.
 func (p *Port) traceStream(c *conn) *conn {
-	if p.layers.ledgers == nil && !p.layers.traces {
+	if p.layers.idCaches == nil && !p.layers.traces {
 		return c
 	}
 	if _, tells := unwrap.Find[peerIdentifier](c.Conn); tells {
 		return c
 	}
-	c.name, c.traced = p.layers.ledgers.Stream(c.RemoteAddr().String())
+	c.name, c.traced = p.layers.idCaches.Stream(c.RemoteAddr().String())
 	var origins []net.Conn
 	for held := range unwrap.Held(c.Conn) {
 		if _, tells := held.(peerIdentifier); tells {

@@ -2,8 +2,8 @@ package port
 
 import (
 	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/net/sockerr"
 	"github.com/swim-go/swim/internal/protocol"
-	"github.com/swim-go/swim/internal/sockerr"
 	"github.com/swim-go/swim/wire"
 )
 

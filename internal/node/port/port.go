@@ -26,9 +26,9 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/swim-go/swim/internal/compress"
-	"github.com/swim-go/swim/internal/directory"
+	"github.com/swim-go/swim/internal/node/directory"
 	"github.com/swim-go/swim/internal/node/support"
+	"github.com/swim-go/swim/internal/protocol/compress"
 	"github.com/swim-go/swim/wire"
 )
 

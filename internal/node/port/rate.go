@@ -3,10 +3,10 @@ package port
 import (
 	"time"
 
-	"github.com/swim-go/swim/internal/directory"
-	"github.com/swim-go/swim/internal/netaddr"
+	"github.com/swim-go/swim/internal/net/netaddr"
+	"github.com/swim-go/swim/internal/node/directory"
+	"github.com/swim-go/swim/internal/node/ratelimit"
 	"github.com/swim-go/swim/internal/node/support"
-	"github.com/swim-go/swim/internal/ratelimit"
 )
 
 // Rates are the rates of swim.Limits. A negative rate is no limit.

@@ -7,10 +7,10 @@ import (
 	"time"
 
 	"github.com/swim-go/swim/internal/core"
-	"github.com/swim-go/swim/internal/netaddr"
+	"github.com/swim-go/swim/internal/net/netaddr"
 	"github.com/swim-go/swim/internal/node/cause"
+	"github.com/swim-go/swim/internal/node/ratelimit"
 	"github.com/swim-go/swim/internal/node/support"
-	"github.com/swim-go/swim/internal/ratelimit"
 )
 
 // Refusal is a source of rejected packets; see swim.Refusal.

@@ -10,9 +10,9 @@ import (
 	"time"
 
 	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/net/sockerr"
 	"github.com/swim-go/swim/internal/node/cause"
 	"github.com/swim-go/swim/internal/protocol"
-	"github.com/swim-go/swim/internal/sockerr"
 	"github.com/swim-go/swim/internal/watch"
 	"github.com/swim-go/swim/wire"
 )

@@ -8,9 +8,9 @@ import (
 	"time"
 
 	"github.com/swim-go/swim/internal/core"
-	"github.com/swim-go/swim/internal/envelope"
 	"github.com/swim-go/swim/internal/node/cause"
 	"github.com/swim-go/swim/internal/node/support"
+	"github.com/swim-go/swim/internal/protocol/envelope"
 )
 
 // A list of seeds may have hundreds of addresses, for example from DNS, of

@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"github.com/swim-go/swim/internal/core"
-	"github.com/swim-go/swim/internal/directory"
 	"github.com/swim-go/swim/internal/node/cause"
+	"github.com/swim-go/swim/internal/node/directory"
 	"github.com/swim-go/swim/internal/node/port"
 	"github.com/swim-go/swim/internal/node/support"
 )

@@ -8,8 +8,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/swim-go/swim/internal/address"
-	"github.com/swim-go/swim/internal/secret"
+	"github.com/swim-go/swim/internal/files/secret"
+	"github.com/swim-go/swim/internal/net/address"
 )
 
 const (

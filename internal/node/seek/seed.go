@@ -7,11 +7,11 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/swim-go/swim/internal/address"
-	"github.com/swim-go/swim/internal/guest"
-	"github.com/swim-go/swim/internal/netaddr"
+	"github.com/swim-go/swim/internal/files/secret"
+	"github.com/swim-go/swim/internal/layer/compat"
+	"github.com/swim-go/swim/internal/net/address"
+	"github.com/swim-go/swim/internal/net/netaddr"
 	"github.com/swim-go/swim/internal/node/cause"
-	"github.com/swim-go/swim/internal/secret"
 )
 
 // seed is one address to contact, and the text that the user wrote for it.
@@ -77,7 +77,7 @@ func (j *Joiner) explainSeed(s seed, err error) error {
 	if s.member != "" {
 		name += fmt.Sprintf(" (%q in the snapshot)", s.member)
 	}
-	if _, explained := errors.AsType[*guest.Mismatch](err); explained || errors.Is(err, cause.ErrNotMerged) {
+	if _, explained := errors.AsType[*compat.Mismatch](err); explained || errors.Is(err, cause.ErrNotMerged) {
 		return seedError{fmt.Errorf("seed %s: %w", name, err), answered}
 	}
 	var byPeer cause.Refusal

@@ -10,8 +10,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/swim-go/swim/internal/address"
 	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/net/address"
 	"github.com/swim-go/swim/internal/node/cause"
 	"github.com/swim-go/swim/internal/node/snapshot"
 	"github.com/swim-go/swim/internal/node/support"

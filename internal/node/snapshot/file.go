@@ -11,8 +11,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/swim-go/swim/internal/atomicfile"
-	"github.com/swim-go/swim/internal/textfile"
+	"github.com/swim-go/swim/internal/files"
 )
 
 // The file of a snapshot is text: it is rarely written, and operators read it:
@@ -77,7 +76,7 @@ func snapshotHead(body []byte) []byte {
 // content if that is still JSON, as it is after most edits.
 func decodePast(data []byte) (Past, error) {
 	const begin = snapshotMagic + "1 "
-	text := textfile.Decode(data)
+	text := files.Decode(data)
 	zeros := len(bytes.Trim(data, "\x00\r\n ")) == 0 // as a loss of power can leave
 	if !zeros && !strings.HasPrefix(text, begin) && !strings.HasPrefix(begin, text) {
 		return Past{}, errNoSnapshot
@@ -97,7 +96,7 @@ func decodePast(data []byte) (Past, error) {
 // readPast reads a snapshot. If there is no file or the file is empty, the
 // result is empty.
 func readPast(path string) (Past, error) {
-	data, err := textfile.ReadBytes(path, maxBytes, func(info fs.FileInfo) error {
+	data, err := files.ReadBytes(path, maxBytes, func(info fs.FileInfo) error {
 		switch {
 		case !info.Mode().IsRegular(), isOutput(info):
 			return errNoSnapshot
@@ -130,5 +129,5 @@ func (p *Past) write(path string) error {
 	if err != nil {
 		return err
 	}
-	return atomicfile.Write(path, data)
+	return files.Write(path, data)
 }

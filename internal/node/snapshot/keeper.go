@@ -12,10 +12,10 @@ import (
 	"time"
 	"unicode/utf8"
 
-	"github.com/swim-go/swim/internal/atomicfile"
-	"github.com/swim-go/swim/internal/directory"
+	"github.com/swim-go/swim/internal/files"
+	"github.com/swim-go/swim/internal/files/secret"
+	"github.com/swim-go/swim/internal/node/directory"
 	"github.com/swim-go/swim/internal/node/support"
-	"github.com/swim-go/swim/internal/secret"
 	"github.com/swim-go/swim/wire"
 )
 
@@ -168,7 +168,7 @@ func (s *Keeper) write() error {
 	}
 	aside := ""
 	if at.damage != nil {
-		if aside, err = atomicfile.SetAside(at.path); err != nil {
+		if aside, err = files.SetAside(at.path); err != nil {
 			return errors.Join(at.damage, err)
 		}
 	}

@@ -9,7 +9,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/swim-go/swim/internal/ratelimit"
+	"github.com/swim-go/swim/internal/node/ratelimit"
 
 	cryptorand "crypto/rand"
 )

@@ -8,7 +8,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"github.com/swim-go/swim/internal/directory"
+	"github.com/swim-go/swim/internal/node/directory"
 )
 
 // maxLogRecords is the maximum number of log records that wait for the Logger.

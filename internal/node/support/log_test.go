@@ -7,7 +7,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/swim-go/swim/internal/core"
-	"github.com/swim-go/swim/internal/directory"
+	"github.com/swim-go/swim/internal/node/directory"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/wire"
 )

@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"github.com/swim-go/swim"
-	"github.com/swim-go/swim/internal/host"
 	"github.com/swim-go/swim/internal/test/testenv"
+	"github.com/swim-go/swim/internal/testhook"
 	"github.com/swim-go/swim/security"
 	"github.com/swim-go/swim/transport"
 )
@@ -22,14 +22,14 @@ import (
 // memory.
 
 // startOn starts a node on a machine.
-func (n network) startOn(h *host.Host, name string, configure ...func(*swim.Config)) *swim.Node {
-	host.Next.Store(h)
-	defer host.Next.Store(nil)
+func (n network) startOn(h *testhook.Host, name string, configure ...func(*swim.Config)) *swim.Node {
+	testhook.Next.Store(h)
+	defer testhook.Next.Store(nil)
 	return n.start(name, configure...)
 }
 
-func aheadBy(d time.Duration) *host.Host {
-	h := new(host.Host)
+func aheadBy(d time.Duration) *testhook.Host {
+	h := new(testhook.Host)
 	h.Ahead.Store(int64(d))
 	return h
 }
@@ -194,7 +194,7 @@ func TestNodeMovesToAReachedAddress(t *testing.T) {
 				began := time.Now()
 				var nodes []*swim.Node
 				for _, name := range []string{"a", "b", "c"} {
-					h := &host.Host{Addrs: func() []string {
+					h := &testhook.Host{Addrs: func() []string {
 						if time.Since(began) < test.late {
 							return []string{"wrong-" + name, "bridge"}
 						}
@@ -241,7 +241,7 @@ func TestNodeStaysWhenItsAddressReturns(t *testing.T) {
 					c.Transport = routed{c.Transport.(*transport.Memory), func(to string) string { return strings.Replace(to, "wrong-c", target.Load().(string), 1) }}
 				})
 			}
-			h := &host.Host{Addrs: func() []string { return []string{"bridge-1", "bridge-2", "bridge-3"} }}
+			h := &testhook.Host{Addrs: func() []string { return []string{"bridge-1", "bridge-2", "bridge-3"} }}
 			c := n.startOn(h, "c", seeded("a"), func(c *swim.Config) { c.Transport = misaddressed{c.Transport.(*transport.Memory)} })
 			n.pass(10 * time.Second)
 			target.Store("nowhere")

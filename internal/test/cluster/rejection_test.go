@@ -11,7 +11,7 @@ import (
 
 	"github.com/swim-go/swim"
 	"github.com/swim-go/swim/codec"
-	"github.com/swim-go/swim/internal/envelope"
+	"github.com/swim-go/swim/internal/protocol/envelope"
 	"github.com/swim-go/swim/security"
 	"github.com/swim-go/swim/transport"
 	"github.com/swim-go/swim/wire"

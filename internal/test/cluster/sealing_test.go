@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim"
-	"github.com/swim-go/swim/internal/envelope"
+	"github.com/swim-go/swim/internal/protocol/envelope"
 	"github.com/swim-go/swim/security"
 )
 

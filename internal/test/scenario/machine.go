@@ -9,7 +9,7 @@ import (
 	"slices"
 	"time"
 
-	machine "github.com/swim-go/swim/internal/host"
+	"github.com/swim-go/swim/internal/testhook"
 )
 
 // This file has the clock, the addresses and the disk below a process.
@@ -17,7 +17,7 @@ import (
 // equip prepares the machine of a process that is about to start. With early, the
 // machine gets its address only after that time.
 func (r *run) equip(p *process, pl *place, early time.Duration) {
-	p.machine = new(machine.Host)
+	p.machine = new(testhook.Host)
 	p.machine.Ahead.Store(int64(pl.ahead))
 	own, comes := p.socket.host.addr, time.Now().Add(early)
 	if early > 0 {

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim"
-	machine "github.com/swim-go/swim/internal/host"
+	"github.com/swim-go/swim/internal/testhook"
 	"github.com/swim-go/swim/query"
 	"github.com/swim-go/swim/registry"
 	"github.com/swim-go/swim/security"
@@ -25,7 +25,7 @@ type process struct {
 	queries  *query.Queries
 	registry *registry.Registry // or nil
 	socket   *socket
-	machine  *machine.Host
+	machine  *testhook.Host
 	snapshot string // its path, or ""
 
 	pausedBy int           // the number of steps
@@ -74,8 +74,8 @@ func (r *run) start(at int, s *step) *process {
 		early = s.lasts
 	}
 	r.equip(p, pl, early)
-	machine.Next.Store(p.machine)
-	defer machine.Next.Store(nil)
+	testhook.Next.Store(p.machine)
+	defer testhook.Next.Store(nil)
 	delegate := r.nest(p, r.delegate(p))
 	p.queries.Handle("echo", func(_ context.Context, _ swim.Member, payload []byte) ([]byte, error) { return payload, nil })
 	cfg := swim.Config{Name: p.name, Delegate: delegate, Logger: r.logger(p), Snapshot: p.snapshot}

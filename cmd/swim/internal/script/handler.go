@@ -13,8 +13,8 @@ import (
 	"strings"
 
 	"github.com/swim-go/swim"
+	"github.com/swim-go/swim/internal/files/secret"
 	"github.com/swim-go/swim/internal/protocol"
-	"github.com/swim-go/swim/internal/secret"
 )
 
 // The words of a filter besides the kinds of events.

@@ -15,7 +15,7 @@ import (
 	"time"
 	"unsafe"
 
-	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/node"
 	"github.com/swim-go/swim/internal/node/directory"
 	"github.com/swim-go/swim/internal/node/support"
@@ -160,13 +160,13 @@ func second[T any](_ T, err error) error { return err }
 
 // manyMembers returns a directory of n members.
 func manyMembers(n int) *directory.Directory {
-	all := make([]core.Event, n)
+	all := make([]step.Event, n)
 	for i := range all {
-		all[i] = core.Event{Kind: core.Changed, After: wire.Member{
+		all[i] = step.Event{Kind: step.Changed, After: wire.Member{
 			Name: fmt.Sprintf("member-%06d", i*7919%n), Addr: "10.0.0.1:7946", Token: "secret", State: wire.State(i*7919%n%4 + 1),
 		}}
 	}
-	d := directory.New(all[0].After, false, func(id core.Identity) *core.Identity { return &id })
+	d := directory.New(all[0].After, false, func(id step.Identity) *step.Identity { return &id })
 	d.Apply(all[1:])
 	return d
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/internal/sim"
 	"github.com/swim-go/swim/internal/test/testenv"
@@ -38,7 +39,7 @@ type region struct {
 }
 
 // newRegion starts size[i] nodes of zone i, which all know each other.
-func newRegion(seed uint64, sizes []int, zoned func(own string) core.Selector) *region {
+func newRegion(seed uint64, sizes []int, zoned func(own string) step.Selector) *region {
 	r := &region{Sim: sim.New(seed)}
 	r.Params.SyncInterval = -1
 	zoneAt := make(map[string]string) // by address
@@ -57,7 +58,7 @@ func newRegion(seed uint64, sizes []int, zoned func(own string) core.Selector) *
 	}
 	r.Introduce(r.Nodes())
 	r.Run(10 * time.Second)
-	r.OnPacket = func(from *sim.Node, p *core.Packet) {
+	r.OnPacket = func(from *sim.Node, p *step.Packet) {
 		if p.Msg.Kind != protocol.Gossip {
 			return
 		}
@@ -80,7 +81,7 @@ func (r *region) spread(from *sim.Node, news string) (took time.Duration, missin
 		}
 	}
 	began := r.Now()
-	r.OnEvent = func(_ *sim.Node, e *core.Event) {
+	r.OnEvent = func(_ *sim.Node, e *step.Event) {
 		if e.After.Meta == news {
 			took = r.Now() - began
 			missing--
@@ -110,7 +111,7 @@ func (r *region) announce(claims int, o *outcome) {
 	o.across = float64(r.across) / float64(r.across+r.within)
 }
 
-func inZones(own string) core.Selector { return newNamed(own) }
+func inZones(own string) step.Selector { return newNamed(own) }
 
 // Updates reach all members as fast as with the selector that knows no zones,
 // and costs the links between the zones a quarter.
@@ -164,7 +165,7 @@ func TestZonedEpidemicAmongSmallZones(t *testing.T) {
 func TestEpidemicCheckerCatchesNeglect(t *testing.T) {
 	testenv.Exhaustive(t)
 	var o outcome
-	r := newRegion(1, largeAndLone, func(own string) core.Selector {
+	r := newRegion(1, largeAndLone, func(own string) step.Selector {
 		return &neglectful{named: newNamed(own), own: own}
 	})
 	r.announce(40, &o)

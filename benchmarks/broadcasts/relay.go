@@ -10,6 +10,8 @@ import (
 	"github.com/swim-go/swim/disseminator"
 	"github.com/swim-go/swim/internal/broadcast"
 	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/params"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/selector"
 	"github.com/swim-go/swim/wire"
@@ -52,7 +54,7 @@ func relayAddr(i int) string { return fmt.Sprintf("10.0.%d.%d:7946", i>>8, i&255
 // m<members-1>.
 func newRelay(members int) *broadcast.Machine {
 	var c codec.Msgpack
-	params := core.LAN()
+	params := params.LAN()
 	params.SyncInterval = 0 // it would get no response
 	m := core.New(core.Config{
 		Params: params, Name: "self", Addr: "10.1.0.0:7946", Epoch: 1, Seed: 1,
@@ -63,7 +65,7 @@ func newRelay(members int) *broadcast.Machine {
 	for i := range table {
 		table[i].Member = wire.Member{Name: fmt.Sprint("m", i), Addr: relayAddr(i), Epoch: 1, State: wire.Alive}
 	}
-	m.Receive(0, core.Path{Addr: relayAddr(0), Stream: true}, &wire.Message{
+	m.Receive(0, step.Path{Addr: relayAddr(0), Stream: true}, &wire.Message{
 		Kind: protocol.SyncReply, Seq: 1, Sender: wire.Sender{Name: "m0", Epoch: 1}, Updates: table,
 	})
 	return broadcast.New(broadcast.Config{
@@ -105,7 +107,7 @@ func measureRelay(members int, length time.Duration) (r relayed) {
 		data, err = c.Append(data[:0], &fed)
 		must(err)
 		must(c.Decode(&in, data))
-		m.Receive(now, core.Path{Addr: relayAddr(0)}, &in)
+		m.Receive(now, step.Path{Addr: relayAddr(0)}, &in)
 		send()
 		for now += comesIn; m.Deadline() <= now; {
 			m.Tick(max(m.Deadline(), 0))

@@ -8,7 +8,7 @@ import (
 
 	"github.com/swim-go/swim/benchmarks/internal/report"
 	"github.com/swim-go/swim/internal/broadcast"
-	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/sim"
 )
 
@@ -133,8 +133,8 @@ func runLoad(l *load) *loaded {
 			a.hear(i, d.Payload, s.Now())
 		}
 	}
-	s.OnEvent = func(at *sim.Node, e *core.Event) {
-		if index[at.Name] < nodes && e.Kind == core.Changed {
+	s.OnEvent = func(at *sim.Node, e *step.Event) {
+		if index[at.Name] < nodes && e.Kind == step.Changed {
 			w.changed(e)
 		}
 	}

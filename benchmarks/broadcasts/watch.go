@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/internal/sim"
 	"github.com/swim-go/swim/wire"
@@ -42,7 +42,7 @@ func (w *watch) crash(n *sim.Node) {
 	w.s.Crash(n)
 }
 
-func (w *watch) changed(e *core.Event) {
+func (w *watch) changed(e *step.Event) {
 	switch {
 	case e.After.State == wire.Failed && protocol.Live(e.Before.State):
 		w.tell(change{name: e.After.Name})

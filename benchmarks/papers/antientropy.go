@@ -9,6 +9,8 @@ import (
 
 	"github.com/swim-go/swim/codec"
 	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/params"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/internal/sim"
 	"github.com/swim-go/swim/selector"
@@ -75,7 +77,7 @@ type tables struct {
 
 func newTables(running, comparing int, streams bool, seed uint64) *tables {
 	t := &tables{}
-	p := core.LAN()
+	p := params.LAN()
 	p.GossipInterval, p.ReconnectInterval = 0, 0
 	t.Sim = newCluster(ours(p), running, seed, func(s *sim.Sim) {
 		s.Net.Streams = streams
@@ -85,7 +87,7 @@ func newTables(running, comparing int, streams bool, seed uint64) *tables {
 			}
 		}
 	})
-	t.OnPacket = func(_ *sim.Node, p *core.Packet) {
+	t.OnPacket = func(_ *sim.Node, p *step.Packet) {
 		t.bytes += codec.Msgpack{}.Size(p.Msg)
 		for i := range p.Msg.Updates {
 			t.claims += codec.Msgpack{}.UpdateSize(&p.Msg.Updates[i])
@@ -107,7 +109,7 @@ func invented(i int, incarnation uint32) wire.Update {
 
 // tell adds rows to a table.
 func (t *tables) tell(n *sim.Node, rows []wire.Update) {
-	t.Inject(n, core.Path{Addr: "teller"}, &wire.Message{Kind: protocol.Gossip, Sender: wire.Sender{Name: "teller"}, Updates: rows})
+	t.Inject(n, step.Path{Addr: "teller"}, &wire.Message{Kind: protocol.Gossip, Sender: wire.Sender{Name: "teller"}, Updates: rows})
 }
 
 // differ gives two members tables of n rows, of which d differ.

@@ -7,7 +7,7 @@ import (
 	"github.com/swim-go/swim/benchmarks/internal/progress"
 	"github.com/swim-go/swim/benchmarks/internal/report"
 	"github.com/swim-go/swim/codec"
-	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/internal/sim"
 )
@@ -101,7 +101,7 @@ func removeCrashed(p rules, n, crashed int, seed uint64) (r removal) {
 		}
 	}
 	var encoding codec.Msgpack
-	s.OnPacket = func(from *sim.Node, p *core.Packet) {
+	s.OnPacket = func(from *sim.Node, p *step.Packet) {
 		bytes := encoding.Size(p.Msg)
 		r.all.add(from.Addr, p.To, bytes)
 		if !p.Stream {
@@ -121,8 +121,8 @@ func removeCrashed(p rules, n, crashed int, seed uint64) (r removal) {
 	}
 	watch(beforeCrash)
 	begin, left := s.Now(), make(map[string]int)
-	s.OnEvent = func(at *sim.Node, e *core.Event) {
-		if e.Kind != core.Changed || !dead[e.After.Name] || !protocol.Live(e.Before.State) || protocol.Live(e.After.State) || dead[at.Name] {
+	s.OnEvent = func(at *sim.Node, e *step.Event) {
+		if e.Kind != step.Changed || !dead[e.After.Name] || !protocol.Live(e.Before.State) || protocol.Live(e.After.State) || dead[at.Name] {
 			return
 		}
 		since := s.Now() - begin

@@ -5,7 +5,7 @@ import (
 
 	"github.com/swim-go/swim/benchmarks/internal/progress"
 	"github.com/swim-go/swim/benchmarks/internal/report"
-	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/internal/sim"
 	"github.com/swim-go/swim/wire"
@@ -110,8 +110,8 @@ func watchFaulty(p rules, w *weather, n, faulty int, seed uint64) (v views) {
 	}
 	s.Run(w.begin)
 	verdicts := make(map[[2]string]int)
-	s.OnEvent = func(at *sim.Node, e *core.Event) {
-		if e.Kind != core.Changed || sick[at.Name] || protocol.Live(e.Before.State) == protocol.Live(e.After.State) {
+	s.OnEvent = func(at *sim.Node, e *step.Event) {
+		if e.Kind != step.Changed || sick[at.Name] || protocol.Live(e.Before.State) == protocol.Live(e.After.State) {
 			return
 		}
 		v.last = s.Now() - w.begin

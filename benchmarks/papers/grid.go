@@ -7,7 +7,7 @@ import (
 	"github.com/swim-go/swim/benchmarks/internal/progress"
 	"github.com/swim-go/swim/benchmarks/internal/reference"
 	"github.com/swim-go/swim/benchmarks/internal/report"
-	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/params"
 )
 
 // configuration is a protocol with the published figures for it.
@@ -65,7 +65,7 @@ func configurations() []configuration {
 			[]int{18, 143, 110, 224, 573, 751, 842, 1335, 1197},
 			[]int{0, 1, 4, 2, 0, 6, 4, 3, 5},
 		},
-		{name: "ours", rules: ours(core.LAN())},
+		{name: "ours", rules: ours(params.LAN())},
 	}
 }
 

@@ -5,7 +5,7 @@ import (
 	"math/rand/v2"
 	"time"
 
-	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/internal/sim"
 	"github.com/swim-go/swim/wire"
@@ -132,8 +132,8 @@ func (w *watch) stalls(name string) bool {
 	return ever && (!w.rotate || w.s.Now() <= until+aftermath)
 }
 
-func (w *watch) event(n *sim.Node, e *core.Event) {
-	if e.Kind != core.Changed || e.After.State != wire.Failed || !protocol.Live(e.Before.State) {
+func (w *watch) event(n *sim.Node, e *step.Event) {
+	if e.Kind != step.Changed || e.After.State != wire.Failed || !protocol.Live(e.Before.State) {
 		return
 	}
 	o, name := &w.outcome, e.After.Name

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim/benchmarks/internal/report"
-	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/params"
 )
 
 func near(t *testing.T, what string, got, want, tolerance float64) {
@@ -72,7 +72,7 @@ func TestAnomaly(t *testing.T) {
 	if again := run(plainSWIM()); again.packets != o.packets || again.bytes != o.bytes {
 		t.Errorf("%d packets of %d bytes, then %d of %d", o.packets, o.bytes, again.packets, again.bytes)
 	}
-	if ours := run(ours(core.LAN())); len(ours.first) != 1 || ours.first[0] >= o.first[0] {
+	if ours := run(ours(params.LAN())); len(ours.first) != 1 || ours.first[0] >= o.first[0] {
 		t.Errorf("ours %v, SWIM %v", ours.first, o.first)
 	}
 }

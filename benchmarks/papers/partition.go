@@ -7,7 +7,8 @@ import (
 	"github.com/swim-go/swim/benchmarks/internal/progress"
 	"github.com/swim-go/swim/benchmarks/internal/reference"
 	"github.com/swim-go/swim/benchmarks/internal/report"
-	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/params"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/internal/sim"
 	"github.com/swim-go/swim/wire"
@@ -29,7 +30,7 @@ func partition(b *bench) {
 	n := pick(b, 32, 128)
 	b.Title("E17: the network is cut into halves, and heals")
 	b.Note("%d members, 50-100 µs one way, no loss. In ours a member tries to reach failed members now and then until it forgets them after", n)
-	b.Note("%v, so that the halves merge again. After a day they find each other at their seeds, %d random members in each run; (ours, no seeds)", core.LAN().ForgetAfter, seedsOfAll)
+	b.Note("%v, so that the halves merge again. After a day they find each other at their seeds, %d random members in each run; (ours, no seeds)", params.LAN().ForgetAfter, seedsOfAll)
 	b.Note("has none. If not all agree within a minute, one member of one half joins through one of the other. Views across are the pairs of members of")
 	b.Note("different halves of which one believes the other alive or suspect. All agree when all tables are equal and true, checked every 100 ms. A verdict")
 	b.Note("is wrong if its subject can be reached: a member of the same half, or any member after the partition. Bytes are all that is sent, in packets and")
@@ -42,8 +43,8 @@ func partition(b *bench) {
 		}
 		for c := range progress.Parts(b.Progress, []halving{
 			{name: "Lifeguard", rules: lifeguard(5, reference.AllParts())},
-			{name: "ours, no seeds", rules: ours(core.LAN())},
-			{name: "ours", rules: ours(core.LAN()), seeds: seedsOfAll},
+			{name: "ours, no seeds", rules: ours(params.LAN())},
+			{name: "ours", rules: ours(params.LAN()), seeds: seedsOfAll},
 		}, nil) {
 			c.members, c.length = n, length
 			mergers := make([]merger, trials)
@@ -128,8 +129,8 @@ func cutAndHeal(c *halving, seed uint64) (m merger) {
 		names = append(names, node.Name)
 	}
 	whole := true
-	s.OnEvent = func(at *sim.Node, e *core.Event) {
-		if e.Kind == core.Changed && e.After.State == wire.Failed && protocol.Live(e.Before.State) && (whole || half[at.Name] == half[e.After.Name]) {
+	s.OnEvent = func(at *sim.Node, e *step.Event) {
+		if e.Kind == step.Changed && e.After.State == wire.Failed && protocol.Live(e.Before.State) && (whole || half[at.Name] == half[e.After.Name]) {
 			m.wrong++
 		}
 	}

@@ -5,14 +5,14 @@ import (
 	"time"
 
 	"github.com/swim-go/swim/benchmarks/internal/reference"
-	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/params"
 	"github.com/swim-go/swim/internal/sim"
 )
 
 // A short partition has no effect. After a minute the halves believe each other failed, and
 // merge by themselves, or else by one Join.
 func TestCutAndHeal(t *testing.T) {
-	p := core.LAN()
+	p := params.LAN()
 	c := halving{rules: ours(p), members: 16, length: 500 * ms}
 	if m := cutAndHeal(&c, 1); m.healed != 100 || m.alone != 100 || m.joined || !m.agreed || m.wrong != 0 || m.asked != 0 {
 		t.Errorf("half a second: %+v", m)
@@ -30,7 +30,7 @@ func TestCutAndHeal(t *testing.T) {
 
 // Halves that have forgotten each other merge only through their seeds.
 func TestCutAndHealForgotten(t *testing.T) {
-	p := core.LAN()
+	p := params.LAN()
 	p.ForgetAfter = time.Minute
 	c := halving{rules: ours(p), members: 8, length: 3 * time.Minute}
 	if m := cutAndHeal(&c, 1); m.alone != 0 || !m.joined || !m.agreed {

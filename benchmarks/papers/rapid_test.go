@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim/benchmarks/internal/report"
-	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/params"
 	"github.com/swim-go/swim/internal/sim"
 )
 
@@ -62,7 +62,7 @@ func TestMeter(t *testing.T) {
 // All survivors remove all crashed members, one or both of them at a time.
 func TestRemoveCrashed(t *testing.T) {
 	const n = 24
-	r := removeCrashed(ours(core.LAN()), n, 2, 1)
+	r := removeCrashed(ours(params.LAN()), n, 2, 1)
 	first, last := report.Quantile(r.done, 0), report.Quantile(r.done, 1)
 	if len(r.done) != n-2 || r.first < time.Second || first < r.first || last > 30*time.Second {
 		t.Errorf("%d survivors removed both, after %v to %v, and one first after %v", len(r.done), first, last, r.first)
@@ -81,7 +81,7 @@ func TestWatchFaulty(t *testing.T) {
 	never := func(time.Duration) float64 { return 0 }
 	always := func(time.Duration) float64 { return 1 }
 	run := func(in, out func(time.Duration) float64) views {
-		return watchFaulty(ours(core.LAN()), &weather{begin: 5 * time.Second, end: 85 * time.Second, in: in, out: out}, n, 1, 1)
+		return watchFaulty(ours(params.LAN()), &weather{begin: 5 * time.Second, end: 85 * time.Second, in: in, out: out}, n, 1, 1)
 	}
 	if v := run(never, never); v != (views{sizes: 1, least: n, most: n}) {
 		t.Errorf("with no fault: %+v", v)
@@ -119,7 +119,7 @@ func TestWeathers(t *testing.T) {
 }
 
 func TestJoinAtOnce(t *testing.T) {
-	all, sizes := joinAtOnce(ours(core.LAN()), 12, 1)
+	all, sizes := joinAtOnce(ours(params.LAN()), 12, 1)
 	if all > 10*time.Second || sizes < 1 || sizes > 12 {
 		t.Errorf("12 see all after %v, with %d view sizes", all, sizes)
 	}

@@ -6,7 +6,8 @@ import (
 
 	"github.com/swim-go/swim/benchmarks/internal/progress"
 	"github.com/swim-go/swim/benchmarks/internal/report"
-	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/params"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/internal/sim"
 	"github.com/swim-go/swim/wire"
@@ -36,7 +37,7 @@ func restart(b *bench) {
 	b.Note("tables are equal and true, checked every 100 ms for at most %v. Times are from the crash, and the worst of %d seeds.", restartPatience, trials)
 	for c := range progress.Parts(b.Progress, []massCrash{{n / 2, true}, {n - restartSeeds, true}, {n / 2, false}}, nil) {
 		ends := make([]remains, trials)
-		progress.Parallel(b.Progress, trials, func(i int) { ends[i] = c.run(core.LAN(), n, b.SeedOf(170, i)) })
+		progress.Parallel(b.Progress, trials, func(i int) { ends[i] = c.run(params.LAN(), n, b.SeedOf(170, i)) })
 		printRemains(b, c, n, ends)
 	}
 }
@@ -90,13 +91,13 @@ type remains struct {
 	bytes                   float64
 }
 
-func (c massCrash) run(params core.Params, n int, seed uint64) (a remains) {
+func (c massCrash) run(params params.Params, n int, seed uint64) (a remains) {
 	s := newCluster(ours(params), n, seed)
 	s.Run(s.Now() + settleTime)
 	order := s.Rand().Perm(n)
 	crashed, survivors := order[:c.crashed], order[c.crashed:]
-	s.OnEvent = func(_ *sim.Node, e *core.Event) {
-		if e.Kind != core.Changed || e.After.State != wire.Failed || !protocol.Live(e.Before.State) {
+	s.OnEvent = func(_ *sim.Node, e *step.Event) {
+		if e.Kind != step.Changed || e.After.State != wire.Failed || !protocol.Live(e.Before.State) {
 			return
 		}
 		if subject := s.Node(e.After.Name); subject.Up() && subject.M.Local().Epoch == e.After.Epoch {

@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/params"
 	"github.com/swim-go/swim/internal/sim"
 )
 
@@ -12,7 +12,7 @@ import (
 // agree in time, and no running member is declared failed.
 func TestMassCrash(t *testing.T) {
 	for _, c := range []massCrash{{12, true}, {21, true}, {12, false}} {
-		a := c.run(core.LAN(), 24, 1)
+		a := c.run(params.LAN(), 24, 1)
 		if !a.agreed || a.took > restartAim || a.zombies+a.ghosts+a.absent > 0 || a.bytes <= 0 {
 			t.Errorf("%+v: %+v", c, a)
 		}
@@ -25,7 +25,7 @@ func TestMassCrash(t *testing.T) {
 // The counts distinguish crashed, restarted and new members.
 func TestUndead(t *testing.T) {
 	const n = 6
-	s := newCluster(ours(core.LAN()), n, 1)
+	s := newCluster(ours(params.LAN()), n, 1)
 	s.Run(settleTime)
 	if zombies, ghosts, absent := undead(s); zombies+ghosts+absent > 0 {
 		t.Fatalf("in a whole cluster %d zombies, %d ghosts, %d absent", zombies, ghosts, absent)

@@ -5,6 +5,7 @@ import (
 
 	"github.com/swim-go/swim/benchmarks/internal/reference"
 	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/params"
 	"github.com/swim-go/swim/internal/sim"
 )
 
@@ -12,7 +13,7 @@ import (
 type rules func(*sim.Sim)
 
 // ours returns the protocol of swim.
-func ours(p core.Params) rules {
+func ours(p params.Params) rules {
 	return func(s *sim.Sim) { s.Params = p }
 }
 
@@ -40,6 +41,6 @@ func lifeguard(alpha int, parts reference.Lifeguard) rules {
 func contenders() []configuration {
 	return []configuration{
 		{name: "Lifeguard", rules: lifeguard(5, reference.AllParts())},
-		{name: "ours", rules: ours(core.LAN())},
+		{name: "ours", rules: ours(params.LAN())},
 	}
 }

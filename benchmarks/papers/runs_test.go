@@ -10,7 +10,7 @@ import (
 	"github.com/swim-go/swim/benchmarks/internal/gauge"
 	"github.com/swim-go/swim/benchmarks/internal/progress"
 	"github.com/swim-go/swim/benchmarks/internal/reference"
-	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/params"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/internal/sim"
 )
@@ -63,7 +63,7 @@ func TestReceiveCostMakesFalsePositives(t *testing.T) {
 // In rotation all members stall in turn, and their failures are not false positives.
 func TestRotation(t *testing.T) {
 	run := func(v variant) outcome {
-		a := anomalies{rules: ours(core.LAN()), members: 32, stalled: 4, stall: 16384 * ms, normal: 1024 * ms, variant: v, seed: 7}
+		a := anomalies{rules: ours(params.LAN()), members: 32, stalled: 4, stall: 16384 * ms, normal: 1024 * ms, variant: v, seed: 7}
 		return a.run()
 	}
 	fixed, rotating := run(variant{}), run(variant{rotate: true})
@@ -84,7 +84,7 @@ func TestSyncInterval(t *testing.T) {
 		}
 	}
 	const n = 100
-	s := newCluster(ours(core.LAN()), n, 1)
+	s := newCluster(ours(params.LAN()), n, 1)
 	s.Run(firstSyncs)
 	before := total(s).ByKind[protocol.Compare]
 	s.Run(s.Now() + syncInterval(n))

@@ -11,7 +11,8 @@ import (
 	"github.com/swim-go/swim/benchmarks/internal/gauge"
 	"github.com/swim-go/swim/benchmarks/internal/progress"
 	"github.com/swim-go/swim/benchmarks/internal/report"
-	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/params"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/internal/sim"
 	"github.com/swim-go/swim/wire"
@@ -43,7 +44,7 @@ func scale(b *bench, n int) {
 		b.Add(row("E20", setting, metric, value, unit, reference, source))
 	}
 	began := gauge.CPU()
-	s := newCluster(ours(core.LAN()), n, b.SeedOf(20, n))
+	s := newCluster(ours(params.LAN()), n, b.SeedOf(20, n))
 	formed := gauge.CPU()
 	s.Run(firstSyncs)
 	before, settled := total(s), gauge.CPU()
@@ -60,20 +61,20 @@ func scale(b *bench, n int) {
 	var spreads, firsts, lasts []time.Duration
 	for trial := range scalingTrials {
 		meta := fmt.Sprint(trial)
-		_, last := await(s, n-1-trial, func() { s.SetMeta(s.Nodes()[trial], meta) }, func(e *core.Event) bool {
+		_, last := await(s, n-1-trial, func() { s.SetMeta(s.Nodes()[trial], meta) }, func(e *step.Event) bool {
 			return e.After.Meta == meta && e.Before.Meta != meta
 		})
 		spreads = append(spreads, last)
 		s.Run(s.Now() + 10*time.Second)
 		victim := s.Nodes()[n-1-trial]
-		first, last := await(s, n-1-trial, func() { s.Crash(victim) }, func(e *core.Event) bool {
+		first, last := await(s, n-1-trial, func() { s.Crash(victim) }, func(e *step.Event) bool {
 			return e.After.Name == victim.Name && e.After.State == wire.Failed
 		})
 		firsts, lasts = append(firsts, first), append(lasts, last)
 		s.Run(s.Now() + 10*time.Second)
 	}
 	x := float64(n)
-	bound := 1.5 * (math.Log2(x) + math.Log(x)) * core.LAN().GossipInterval.Seconds()
+	bound := 1.5 * (math.Log2(x) + math.Log(x)) * params.LAN().GossipInterval.Seconds()
 	add("an update reaches all", report.Mean(spreads)/1e9, "s", fmt.Sprintf("<= %.2f", bound), "bound")
 	add("a crash is declared by the first", report.Mean(firsts)/1e9, "s", fmt.Sprintf("%.1f", 5*math.Log10(x)+2.02), "Lifeguard, model")
 	add("a crash is known to all", report.Mean(lasts)/1e9, "s", "", "")
@@ -98,15 +99,15 @@ const firstSyncs = 50 * time.Second
 // syncInterval returns the time between two comparisons of tables by a member of a
 // cluster of n.
 func syncInterval(n int) time.Duration {
-	return core.LAN().SyncInterval * time.Duration(max(bits.Len(uint(n-1))-4, 1))
+	return params.LAN().SyncInterval * time.Duration(max(bits.Len(uint(n-1))-4, 1))
 }
 
 // await makes a change and returns the times until the first and the last of a number of
 // members saw it, or 0 for more than a minute.
-func await(s *sim.Sim, count int, change func(), saw func(*core.Event) bool) (first, last time.Duration) {
+func await(s *sim.Sim, count int, change func(), saw func(*step.Event) bool) (first, last time.Duration) {
 	begin, seen := s.Now(), 0
-	s.OnEvent = func(_ *sim.Node, e *core.Event) {
-		if e.Kind != core.Changed || !saw(e) {
+	s.OnEvent = func(_ *sim.Node, e *step.Event) {
+		if e.Kind != step.Changed || !saw(e) {
 			return
 		}
 		if seen++; seen == 1 {

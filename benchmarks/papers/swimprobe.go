@@ -8,7 +8,7 @@ import (
 	"github.com/swim-go/swim/benchmarks/internal/progress"
 	"github.com/swim-go/swim/benchmarks/internal/reference"
 	"github.com/swim-go/swim/benchmarks/internal/report"
-	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/internal/sim"
 	"github.com/swim-go/swim/wire"
@@ -130,12 +130,12 @@ func detectionTrials(b *bench, n int) int {
 func cutOff(s *sim.Sim, victim *sim.Node) (pinged, suspected float64) {
 	begin := s.Now()
 	since := func() float64 { return float64(s.Now()-begin) / float64(period) }
-	s.OnPacket = func(from *sim.Node, p *core.Packet) {
+	s.OnPacket = func(from *sim.Node, p *step.Packet) {
 		if pinged == 0 && p.Msg.Kind == protocol.Ping && p.Msg.Target == victim.Name && from != victim {
 			pinged = since()
 		}
 	}
-	s.OnEvent = func(n *sim.Node, e *core.Event) {
+	s.OnEvent = func(n *sim.Node, e *step.Event) {
 		if suspected == 0 && n != victim && e.After.Name == victim.Name && e.After.State == wire.Suspect {
 			suspected = since()
 		}
@@ -195,7 +195,7 @@ func swimRoundRobin(b *bench) {
 		s := newCluster(swim2002(1, asPublished), n, b.SeedOf(6, n))
 		type pair struct{ from, to string }
 		last := make(map[pair]time.Duration)
-		s.OnPacket = func(from *sim.Node, p *core.Packet) {
+		s.OnPacket = func(from *sim.Node, p *step.Packet) {
 			if p.Msg.Kind != protocol.Ping {
 				return
 			}

@@ -6,7 +6,7 @@ import (
 
 	"github.com/swim-go/swim/benchmarks/internal/progress"
 	"github.com/swim-go/swim/benchmarks/internal/report"
-	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/sim"
 	"github.com/swim-go/swim/wire"
 )
@@ -41,8 +41,8 @@ func swimInfection(b *bench) {
 			s.Run(s.Now() + 20*period + time.Duration(s.Rand().Int64N(int64(period))))
 			meta, begin := fmt.Sprint(trial), s.Now()
 			var heard []float64
-			s.OnEvent = func(_ *sim.Node, e *core.Event) {
-				if e.Kind == core.Changed && e.After.Meta == meta && e.Before.Meta != meta {
+			s.OnEvent = func(_ *sim.Node, e *step.Event) {
+				if e.Kind == step.Changed && e.After.Meta == meta && e.Before.Meta != meta {
 					heard = append(heard, float64(s.Now()-begin)/float64(period))
 				}
 			}
@@ -107,8 +107,8 @@ func lossyJoins(suspicion suspectFor, seed uint64, arrives float64) int {
 	swim2002(1, suspicion)(s)
 	s.Net.Loss = 0.10
 	coordinator := s.Start("m000")
-	s.OnEvent = func(_ *sim.Node, e *core.Event) {
-		if e.Kind == core.Changed && e.After.State == wire.Failed && e.After.Name != coordinator.Name {
+	s.OnEvent = func(_ *sim.Node, e *step.Event) {
+		if e.Kind == step.Changed && e.After.State == wire.Failed && e.After.Name != coordinator.Name {
 			s.Crash(s.Node(e.After.Name))
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"github.com/swim-go/swim/benchmarks/internal/gauge"
 	"github.com/swim-go/swim/benchmarks/internal/report"
 	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/internal/sim"
 	"github.com/swim-go/swim/wire"
@@ -36,8 +37,8 @@ func newSimulated(c *census, seed uint64, place func(node int) *sim.Host) *simul
 	s.sim.SocketBytes, s.sim.Net.StreamTime = socketBytes, sim.StreamTime
 	s.sim.Net.Delay = func(*rand.Rand) time.Duration { return delay }
 	s.sim.Configure = func(n *sim.Node, cfg *core.Config) { cfg.Meta = nodeMeta(len(s.numbers)) }
-	s.sim.OnEvent = func(n *sim.Node, e *core.Event) {
-		if e.Kind != core.Changed {
+	s.sim.OnEvent = func(n *sim.Node, e *step.Event) {
+		if e.Kind != step.Changed {
 			return
 		}
 		if live := protocol.Live(e.After.State); live != protocol.Live(e.Before.State) {

@@ -7,6 +7,8 @@ import (
 
 	"github.com/swim-go/swim/codec"
 	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/params"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/internal/sim"
 	"github.com/swim-go/swim/wire"
@@ -18,7 +20,7 @@ const settleTime = 15 * time.Second
 // setting is a cluster to measure: its parameters, its size, and changes to it
 // or its network.
 type setting struct {
-	params core.Params
+	params params.Params
 	n      int
 	setup  func(s *sim.Sim) // called before the nodes start; nil for a LAN without loss
 	begin  func(s *cluster) // called after settleTime, or nil
@@ -27,7 +29,7 @@ type setting struct {
 // cluster is a running simulation.
 type cluster struct {
 	*sim.Sim
-	news []core.Disseminator // the queue of each node, in the order of Nodes
+	news []step.Disseminator // the queue of each node, in the order of Nodes
 }
 
 // start returns a cluster whose members know each other. With the same seed,
@@ -109,8 +111,8 @@ func (t traffic) minus(before traffic) traffic {
 func (t traffic) per(x float64) traffic { return traffic{t.packets / x, t.bytes / x} }
 
 // failed reports whether an event declares a live member failed.
-func failed(e *core.Event) bool {
-	return e.Kind == core.Changed && e.After.State == wire.Failed && protocol.Live(e.Before.State)
+func failed(e *step.Event) bool {
+	return e.Kind == step.Changed && e.After.State == wire.Failed && protocol.Live(e.Before.State)
 }
 
 // verdicts counts false verdicts: those that declare a running member failed.
@@ -121,7 +123,7 @@ type verdicts struct {
 
 func (v *verdicts) watch(s *cluster) {
 	v.members = make(map[string]bool)
-	s.OnEvent = func(_ *sim.Node, e *core.Event) {
+	s.OnEvent = func(_ *sim.Node, e *step.Event) {
 		if failed(e) && s.Node(e.After.Name).Up() {
 			v.all++
 			v.members[e.After.Name] = true

@@ -4,7 +4,7 @@ import (
 	"fmt"
 
 	"github.com/swim-go/swim/benchmarks/internal/progress"
-	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/params"
 )
 
 // gossipAlone measures RetransmitMult at more sizes. The number of times that a
@@ -16,7 +16,7 @@ func gossipAlone(b *bench) {
 	for n := range progress.Parts(b.Progress, pick(b, []int{9, 64}, []int{9, 32, 64, 99, 128, 256, 512}), byMembers) {
 		b.Progress.Now("gossip, n=%d", n)
 		for mult := range progress.Parts(b.Progress, pick(b, []int{3, 4}, []int{3, 4, 5, 6}), nil) {
-			c := setting{params: core.LAN(), n: n}
+			c := setting{params: params.LAN(), n: n}
 			c.params.RetransmitMult = mult
 			f := &figures{changes: pick(b, 40, max(min(100_000/n, 1000), 300))}
 			progress.Each(nil, []share{

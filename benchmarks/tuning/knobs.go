@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim/benchmarks/internal/progress"
-	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/params"
 )
 
 // knob is a field of swim.Config with the values to measure. Where a negative
@@ -18,18 +18,18 @@ type knob struct {
 
 type value struct {
 	name string
-	set  func(p *core.Params)
+	set  func(p *params.Params)
 }
 
 // sweep returns the knob of a field that is a time or a count. The name of 0 is "off".
-func sweep[T time.Duration | int](field string, of func(*core.Params) *T, values ...T) knob {
+func sweep[T time.Duration | int](field string, of func(*params.Params) *T, values ...T) knob {
 	k := knob{field: field}
 	for _, v := range values {
 		name := fmt.Sprint(v)
 		if v == 0 {
 			name = "off"
 		}
-		k.values = append(k.values, value{name, func(p *core.Params) { *of(p) = v }})
+		k.values = append(k.values, value{name, func(p *params.Params) { *of(p) = v }})
 	}
 	return k
 }
@@ -41,22 +41,22 @@ func knobs() []knob {
 	return []knob{
 		{"ProbeInterval", []value{
 			// ProbeTimeout changes too, as in a Config that does not set it.
-			{"250ms", func(p *core.Params) { p.ProbeInterval, p.ProbeTimeout = 250*ms, 125*ms }},
-			{"500ms", func(p *core.Params) { p.ProbeInterval, p.ProbeTimeout = 500*ms, 250*ms }},
-			{"1s", func(*core.Params) {}},
-			{"2s", func(p *core.Params) { p.ProbeInterval = 2 * time.Second }},
-			{"5s", func(p *core.Params) { p.ProbeInterval = 5 * time.Second }},
+			{"250ms", func(p *params.Params) { p.ProbeInterval, p.ProbeTimeout = 250*ms, 125*ms }},
+			{"500ms", func(p *params.Params) { p.ProbeInterval, p.ProbeTimeout = 500*ms, 250*ms }},
+			{"1s", func(*params.Params) {}},
+			{"2s", func(p *params.Params) { p.ProbeInterval = 2 * time.Second }},
+			{"5s", func(p *params.Params) { p.ProbeInterval = 5 * time.Second }},
 		}},
-		sweep("ProbeTimeout", func(p *core.Params) *time.Duration { return &p.ProbeTimeout }, 100*ms, 200*ms, 500*ms, 800*ms),
-		sweep("IndirectProbes", func(p *core.Params) *int { return &p.IndirectProbes }, 0, 1, 3, 6),
-		sweep("GossipInterval", func(p *core.Params) *time.Duration { return &p.GossipInterval }, 0, 50*ms, 200*ms, 500*ms, time.Second),
-		sweep("GossipFanout", func(p *core.Params) *int { return &p.GossipFanout }, 1, 2, 3, 4),
-		sweep("RetransmitMult", func(p *core.Params) *int { return &p.RetransmitMult }, 2, 3, 4, 5, 6),
-		sweep("SuspicionMult", func(p *core.Params) *int { return &p.SuspicionMult }, 1, 2, 4),
-		sweep("SuspicionMaxMult", func(p *core.Params) *int { return &p.SuspicionMaxMult }, 1, 3, 6),
-		sweep("Confirmations", func(p *core.Params) *int { return &p.Confirmations }, 0, 1, 3),
-		sweep("HealthMax", func(p *core.Params) *int { return &p.HealthMax }, 0, 8, 16),
-		sweep("SyncInterval", func(p *core.Params) *time.Duration { return &p.SyncInterval }, 0, 10*time.Second, 30*time.Second),
+		sweep("ProbeTimeout", func(p *params.Params) *time.Duration { return &p.ProbeTimeout }, 100*ms, 200*ms, 500*ms, 800*ms),
+		sweep("IndirectProbes", func(p *params.Params) *int { return &p.IndirectProbes }, 0, 1, 3, 6),
+		sweep("GossipInterval", func(p *params.Params) *time.Duration { return &p.GossipInterval }, 0, 50*ms, 200*ms, 500*ms, time.Second),
+		sweep("GossipFanout", func(p *params.Params) *int { return &p.GossipFanout }, 1, 2, 3, 4),
+		sweep("RetransmitMult", func(p *params.Params) *int { return &p.RetransmitMult }, 2, 3, 4, 5, 6),
+		sweep("SuspicionMult", func(p *params.Params) *int { return &p.SuspicionMult }, 1, 2, 4),
+		sweep("SuspicionMaxMult", func(p *params.Params) *int { return &p.SuspicionMaxMult }, 1, 3, 6),
+		sweep("Confirmations", func(p *params.Params) *int { return &p.Confirmations }, 0, 1, 3),
+		sweep("HealthMax", func(p *params.Params) *int { return &p.HealthMax }, 0, 8, 16),
+		sweep("SyncInterval", func(p *params.Params) *time.Duration { return &p.SyncInterval }, 0, 10*time.Second, 30*time.Second),
 	}
 }
 
@@ -84,10 +84,10 @@ func turnKnobs(b *bench) {
 		for n := range progress.Parts(b.Progress, b.sizes, sizeTime) {
 			b.Progress.Now("%s, n=%d", k.field, n)
 			for v := range progress.Parts(b.Progress, k.values, nil) {
-				c := setting{params: core.LAN(), n: n}
+				c := setting{params: params.LAN(), n: n}
 				v.set(&c.params)
 				name := fmt.Sprintf("%s=%s, n=%d", k.field, v.name, n)
-				if c.params == core.LAN() {
+				if c.params == params.LAN() {
 					name = fmt.Sprintf("%s=%s (default), n=%d", k.field, v.name, n)
 				}
 				key := fmt.Sprint(c.params, n)

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim/benchmarks/internal/report"
-	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/sim"
 )
 
@@ -38,7 +38,7 @@ func (c *setting) measureCrashes(seed uint64, most int) (d detection) {
 	for i, at := range order {
 		s.Run(s.Now() + time.Duration(s.Rand().Int64N(int64(c.params.ProbeInterval))))
 		victim, begin, seen := s.Nodes()[at], s.Now(), 0
-		s.OnEvent = func(_ *sim.Node, e *core.Event) {
+		s.OnEvent = func(_ *sim.Node, e *step.Event) {
 			if !failed(e) {
 				return
 			}
@@ -80,8 +80,8 @@ func (c *setting) measureNews(seed uint64, changes int) (r news) {
 	for i := range changes {
 		s.Run(s.Now() + time.Duration(s.Rand().Int64N(int64(c.params.ProbeInterval))))
 		meta, begin, known := fmt.Sprint(i), s.Now(), 0
-		s.OnEvent = func(_ *sim.Node, e *core.Event) {
-			if e.Kind == core.Changed && e.After.Meta == meta && e.Before.Meta != meta {
+		s.OnEvent = func(_ *sim.Node, e *step.Event) {
+			if e.Kind == step.Changed && e.After.Meta == meta && e.Before.Meta != meta {
 				known++
 			}
 		}
@@ -107,8 +107,8 @@ func (c *setting) measureGossip(seed uint64, changes int) (r news) {
 	for i := range changes {
 		s.Run(s.Now() + time.Duration(s.Rand().Int64N(int64(c.params.ProbeInterval))))
 		meta, begin, known, last := fmt.Sprint(i), s.Now(), 0, time.Duration(0)
-		s.OnEvent = func(_ *sim.Node, e *core.Event) {
-			if e.Kind == core.Changed && e.After.Meta == meta && e.Before.Meta != meta {
+		s.OnEvent = func(_ *sim.Node, e *step.Event) {
+			if e.Kind == step.Changed && e.After.Meta == meta && e.Before.Meta != meta {
 				known++
 				last = s.Now() - begin
 			}

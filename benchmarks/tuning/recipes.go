@@ -6,7 +6,7 @@ import (
 
 	"github.com/swim-go/swim/benchmarks/internal/progress"
 	"github.com/swim-go/swim/benchmarks/internal/report"
-	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/params"
 	"github.com/swim-go/swim/internal/sim"
 )
 
@@ -22,28 +22,28 @@ type circumstance struct {
 // recipe is a Timing.
 type recipe struct {
 	name   string
-	params func() core.Params
+	params func() params.Params
 }
 
-func with(name string, set func(*core.Params)) recipe {
-	return recipe{name, func() core.Params {
-		p := core.LAN()
+func with(name string, set func(*params.Params)) recipe {
+	return recipe{name, func() params.Params {
+		p := params.LAN()
 		set(&p)
 		return p
 	}}
 }
 
 var (
-	lan     = recipe{"default", core.LAN}
-	wan     = recipe{"swim.WAN", core.WAN}
-	fast    = recipe{"swim.Fast", core.Fast}
-	thrifty = with("thrifty", func(p *core.Params) {
+	lan     = recipe{"default", params.LAN}
+	wan     = recipe{"swim.WAN", params.WAN}
+	fast    = recipe{"swim.Fast", params.Fast}
+	thrifty = with("thrifty", func(p *params.Params) {
 		p.ProbeInterval, p.ProbeTimeout, p.GossipInterval = 5*time.Second, time.Second, time.Second
 		p.SyncInterval, p.ReconnectInterval = 5*time.Minute, time.Minute
 	})
-	patient  = with("SuspicionMult=2", func(p *core.Params) { p.SuspicionMult = 2 })
-	sedate   = with("SuspicionMult=4", func(p *core.Params) { p.SuspicionMult = 4 })
-	insisted = with("IndirectProbes=6, RetransmitMult=5", func(p *core.Params) { p.IndirectProbes, p.RetransmitMult = 6, 5 })
+	patient  = with("SuspicionMult=2", func(p *params.Params) { p.SuspicionMult = 2 })
+	sedate   = with("SuspicionMult=4", func(p *params.Params) { p.SuspicionMult = 4 })
+	insisted = with("IndirectProbes=6, RetransmitMult=5", func(p *params.Params) { p.IndirectProbes, p.RetransmitMult = 6, 5 })
 )
 
 func circumstances() []circumstance {

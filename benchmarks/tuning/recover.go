@@ -6,7 +6,8 @@ import (
 
 	"github.com/swim-go/swim/benchmarks/internal/progress"
 	"github.com/swim-go/swim/benchmarks/internal/report"
-	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/params"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/internal/sim"
 )
@@ -20,7 +21,7 @@ func healing(b *bench) {
 	b.Note("A network of %d is cut into halves for %v, in which each holds the other for failed, and connected again. How long until all agree that all", recoverMembers, length)
 	b.Note("are alive, and what asking after the failed costs each member while the network is cut. All other fields at their defaults.")
 	for every := range progress.Parts(b.Progress, []time.Duration{2 * time.Second, 5 * time.Second, 10 * time.Second, 30 * time.Second, time.Minute}, nil) {
-		c := setting{params: core.LAN(), n: recoverMembers}
+		c := setting{params: params.LAN(), n: recoverMembers}
 		c.params.ReconnectInterval = every
 		var took []time.Duration
 		var retries float64
@@ -72,7 +73,7 @@ func returning(b *bench) {
 	b.Note("One of %d receives nothing for 20 s of every 40 s, for %v; then its link is well. How often a peer sees it fail, for how much of the", recoverMembers, length)
 	b.Note("time with the bad link it is out, and for how long after. Without a delay it comes and goes for ever. All other fields at their defaults.")
 	for delay := range progress.Parts(b.Progress, []time.Duration{0, 5 * time.Second, 15 * time.Second, time.Minute}, nil) {
-		c := setting{params: core.LAN(), n: recoverMembers}
+		c := setting{params: params.LAN(), n: recoverMembers}
 		c.params.ReturnDelay = delay
 		name := delay.String()
 		if delay == 0 {
@@ -95,7 +96,7 @@ type flapping struct {
 func (c *setting) measureFlapping(seed uint64, length time.Duration) (f flapping) {
 	s := c.start(seed)
 	peer, ill := s.Nodes()[0], s.Nodes()[c.n-1]
-	s.OnEvent = func(at *sim.Node, e *core.Event) {
+	s.OnEvent = func(at *sim.Node, e *step.Event) {
 		if at == peer && failed(e) && e.After.Name == ill.Name {
 			f.failures++
 		}

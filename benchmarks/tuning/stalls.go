@@ -5,7 +5,8 @@ import (
 	"time"
 
 	"github.com/swim-go/swim/benchmarks/internal/progress"
-	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/params"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/sim"
 )
 
@@ -93,7 +94,7 @@ func (r *stallRun) run() (g grid) {
 	for _, at := range order {
 		victims[s.Nodes()[at].Name] = true
 	}
-	s.OnEvent = func(_ *sim.Node, e *core.Event) {
+	s.OnEvent = func(_ *sim.Node, e *step.Event) {
 		if failed(e) && !victims[e.After.Name] {
 			g.wrong++
 		}
@@ -125,7 +126,7 @@ func lifeguardGrid(b *bench) {
 	b.Note("%v.", p)
 	b.Note("This is a quarter of the grid of go run ./papers -run E9.")
 	for mult := range progress.Parts(b.Progress, pick(b, []int{3}, []int{3, 4, 5, 6}), nil) {
-		c := setting{params: core.LAN(), n: stallMembers}
+		c := setting{params: params.LAN(), n: stallMembers}
 		c.params.RetransmitMult = mult
 		g := measureStalls(p.runs(b, &c))
 		add := b.Adder("grid", fmt.Sprintf("RetransmitMult=%d, n=%d", mult, c.n))

@@ -5,24 +5,24 @@ import (
 	"time"
 
 	"github.com/swim-go/swim/benchmarks/internal/report"
-	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/params"
 )
 
-var small = setting{params: core.LAN(), n: 16}
+var small = setting{params: params.LAN(), n: 16}
 
 // The values of each knob are different, include the default, and change no
 // other field.
 func TestKnobs(t *testing.T) {
 	for _, k := range knobs() {
-		seen, standard := make(map[core.Params]bool), false
+		seen, standard := make(map[params.Params]bool), false
 		for _, v := range k.values {
-			p := core.LAN()
+			p := params.LAN()
 			v.set(&p)
 			if seen[p] {
 				t.Errorf("%s=%s is there twice", k.field, v.name)
 			}
 			seen[p] = true
-			standard = standard || p == core.LAN()
+			standard = standard || p == params.LAN()
 		}
 		if !standard || len(k.values) < 2 {
 			t.Errorf("%s lacks the default or has no other", k.field)

@@ -8,6 +8,8 @@ import (
 	"github.com/swim-go/swim/benchmarks/internal/progress"
 	"github.com/swim-go/swim/benchmarks/internal/report"
 	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/params"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/internal/sim"
 	"github.com/swim-go/swim/selector"
@@ -50,7 +52,7 @@ func zones(b *bench) {
 }
 
 func zonedSetting(n int, thinning uint8) setting {
-	return setting{params: core.LAN(), n: n, setup: func(s *sim.Sim) {
+	return setting{params: params.LAN(), n: n, setup: func(s *sim.Sim) {
 		s.Net.Delay = between(ms, 10*ms)
 		if thinning == 0 {
 			return
@@ -80,7 +82,7 @@ func (c *setting) measureZones(seed uint64, length time.Duration) (z zoned) {
 		byAddr[n.Addr] = zoneOf(n.Name)
 	}
 	var all, across, gossip, gossipAcross float64
-	s.OnPacket = func(from *sim.Node, p *core.Packet) {
+	s.OnPacket = func(from *sim.Node, p *step.Packet) {
 		size, crosses := float64(encoding.Size(p.Msg)), byAddr[p.To] != byAddr[from.Addr]
 		all += size
 		if crosses {

@@ -7,7 +7,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/params"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/sim"
 	"github.com/swim-go/swim/wire"
 )
@@ -22,7 +23,7 @@ const (
 	simTime    = 10 * time.Minute
 )
 
-var simPresets = map[string]func() core.Params{"lan": core.LAN, "wan": core.WAN, "fast": core.Fast}
+var simPresets = map[string]func() params.Params{"lan": params.LAN, "wan": params.WAN, "fast": params.Fast}
 
 func simCommand(c *call) func(context.Context, []string) error {
 	n := c.flags.Int("n", 100, "`number` of members")
@@ -70,7 +71,7 @@ type simResult struct {
 	BytesPerSecond float64 `json:"bytesPerSecond"`
 }
 
-func simulate(seed uint64, n, kill int, loss float64, params core.Params) (r simResult) {
+func simulate(seed uint64, n, kill int, loss float64, params params.Params) (r simResult) {
 	s := sim.New(seed)
 	s.Net.Loss, s.Params = loss, params
 	for i := range n {
@@ -81,9 +82,9 @@ func simulate(seed uint64, n, kill int, loss float64, params core.Params) (r sim
 	}
 	s.Run(settleTime)
 	gone, missing, at := make(map[string]bool), 0, time.Duration(0)
-	s.OnEvent = func(node *sim.Node, e *core.Event) {
+	s.OnEvent = func(node *sim.Node, e *step.Event) {
 		switch {
-		case e.Kind != core.Changed || e.After.State != wire.Failed || gone[node.Name]:
+		case e.Kind != step.Changed || e.After.State != wire.Failed || gone[node.Name]:
 		case !gone[e.After.Name]:
 			r.Wrong++
 		default:

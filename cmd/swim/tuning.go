@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim"
-	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/params"
 	"github.com/swim-go/swim/internal/protocol"
 )
 
@@ -47,7 +47,7 @@ var presetTimings = map[string]swim.Timing{"wan": swim.WAN(), "fast": swim.Fast(
 
 // libraryDefaults has the values that the library gives to zero fields. Only the
 // help uses them.
-var libraryDefaults = swim.Config{Timing: swim.Timing(core.LAN().Timing), Limits: swim.Limits(protocol.DefaultLimits())}
+var libraryDefaults = swim.Config{Timing: swim.Timing(params.LAN().Timing), Limits: swim.Limits(protocol.DefaultLimits())}
 
 // defaults returns the default for the help, followed by the value under each
 // preset that changes it.

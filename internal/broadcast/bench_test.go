@@ -10,6 +10,8 @@ import (
 	"github.com/swim-go/swim/disseminator"
 	"github.com/swim-go/swim/internal/broadcast"
 	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/params"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/selector"
@@ -41,7 +43,7 @@ type relay struct {
 
 func newRelay(t testing.TB, size int) *relay {
 	r := &relay{t: t, fed: wire.Message{Kind: protocol.Broadcast, Sender: wire.Sender{Name: "m0", Epoch: 1}}}
-	params := core.LAN()
+	params := params.LAN()
 	members := core.New(core.Config{
 		Params: params, Name: "self", Addr: "self", Epoch: 1, Seed: 1,
 		Selector: new(selector.RoundRobin), Disseminator: new(disseminator.Piggyback),
@@ -51,7 +53,7 @@ func newRelay(t testing.TB, size int) *relay {
 	for i := range table {
 		table[i].Member = wire.Member{Name: fmt.Sprint("m", i), Addr: fmt.Sprint("10.0.0.1:", i), Epoch: 1, State: wire.Alive}
 	}
-	members.Receive(0, core.Path{Addr: "m0", Stream: true}, &wire.Message{
+	members.Receive(0, step.Path{Addr: "m0", Stream: true}, &wire.Message{
 		Kind: protocol.SyncReply, Seq: 1, Sender: wire.Sender{Name: "m0", Epoch: 1}, Updates: table,
 	})
 	r.m = broadcast.New(broadcast.Config{
@@ -78,7 +80,7 @@ func (r *relay) receive() {
 	if err := r.codec.Decode(&r.in, r.data); err != nil {
 		r.t.Fatal(err)
 	}
-	r.m.Receive(r.now, core.Path{Addr: "m0"}, &r.in)
+	r.m.Receive(r.now, step.Path{Addr: "m0"}, &r.in)
 	r.send()
 }
 

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/wire"
 )
@@ -215,7 +215,7 @@ func TestComparedBroadcastsAreRepaired(t *testing.T) {
 		t.Errorf("what was missing is passed on: %+v", s)
 	}
 	// An answer goes to where the member is known to be, and to members alone.
-	b.receiveFrom(core.Path{Addr: "elsewhere"}, "c", has)
+	b.receiveFrom(step.Path{Addr: "elsewhere"}, "c", has)
 	b.receive("stranger", has)
 	if len(of(protocol.Fetched, b.packets)) != 0 || b.m.Stats().Refused != 2 {
 		t.Errorf("%v; %+v", b.packets, b.m.Stats())

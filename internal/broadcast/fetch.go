@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/wire"
 )
@@ -134,7 +134,7 @@ func (m *Machine) fetchFrom(from *wire.Member) {
 
 // serve responds to a stream with the requested broadcasts that are here. A short
 // request must not cause gigabytes, so only the first one can be large.
-func (m *Machine) serve(from core.Path, sender *wire.Member, msg *wire.Message) {
+func (m *Machine) serve(from step.Path, sender *wire.Member, msg *wire.Message) {
 	response := m.newMessage(from.Addr, protocol.Fetched, true)
 	m.out.packets[len(m.out.packets)-1].Reply = true
 	response.Seq = msg.Seq

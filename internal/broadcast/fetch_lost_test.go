@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/wire"
 )
@@ -32,7 +32,7 @@ func TestGivenUpIsNotToldAsVoid(t *testing.T) {
 	for _, p := range of(protocol.Fetched, b.packets) {
 		t.Errorf("c, who lacks it, is told %+v", p.Msg.Broadcasts)
 	}
-	b.receiveFrom(core.Path{Addr: "a stream", Stream: true}, "d", wire.Message{Kind: protocol.Fetch, Seq: 9, Broadcasts: []wire.Broadcast{{Origin: "b", Epoch: 1, Seq: 1}}})
+	b.receiveFrom(step.Path{Addr: "a stream", Stream: true}, "d", wire.Message{Kind: protocol.Fetch, Seq: 9, Broadcasts: []wire.Broadcast{{Origin: "b", Epoch: 1, Seq: 1}}})
 	if got := b.only(protocol.Fetched); len(got.Msg.Broadcasts) != 0 {
 		t.Errorf("d, who fetches it, is answered %+v", got.Msg.Broadcasts)
 	}
@@ -52,7 +52,7 @@ func TestFetchOutlivesAHoleBeforeIt(t *testing.T) {
 		asked := b.only(protocol.Fetch)
 		b.tickByTick(b.now+6*time.Second, func() {})
 		whole := wire.Broadcast{Origin: "b", Epoch: 1, Seq: 4, Channel: "files", Payload: make([]byte, 5000)}
-		b.receiveFrom(core.Path{Addr: asked.To, Stream: true}, "b", wire.Message{Kind: protocol.Fetched, Seq: asked.Msg.Seq, Broadcasts: []wire.Broadcast{whole}})
+		b.receiveFrom(step.Path{Addr: asked.To, Stream: true}, "b", wire.Message{Kind: protocol.Fetched, Seq: asked.Msg.Seq, Broadcasts: []wire.Broadcast{whole}})
 		if n := len(b.delivered()); n != 2 {
 			t.Errorf("hole %v: %d delivered after 6 s, want 4 and 5; %+v", hole, n, b.m.Stats())
 		}

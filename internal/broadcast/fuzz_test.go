@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim/internal/broadcast"
-	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/wire"
 )
@@ -96,8 +96,8 @@ func (b *bench) once(last map[string]uint64) {
 func (p *script) member() string { return []string{"b", "c", "d"}[p.below(3)] }
 
 // broadcasts is a message with broadcasts of one form or another.
-func (p *script) broadcasts(b *bench) (wire.Message, core.Path) {
-	from := core.Path{Addr: addr(p.member()), Stream: p.below(5) == 0}
+func (p *script) broadcasts(b *bench) (wire.Message, step.Path) {
+	from := step.Path{Addr: addr(p.member()), Stream: p.below(5) == 0}
 	msg := wire.Message{
 		Kind: []uint8{protocol.Broadcast, protocol.Broadcast, protocol.Fetched, protocol.Fetch}[p.below(4)],
 		Seq:  p.seq(b), Cursor: uint32(p.below(2)), Sender: wire.Sender{Name: p.member(), Epoch: uint64(1 + p.below(2))},

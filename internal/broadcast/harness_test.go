@@ -10,7 +10,8 @@ import (
 
 	"github.com/swim-go/swim/codec"
 	"github.com/swim-go/swim/internal/broadcast"
-	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/params"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/wire"
 )
@@ -79,13 +80,13 @@ type bench struct {
 	members    members
 	now        time.Duration
 	codec      codec.Msgpack
-	packets    []core.Packet
+	packets    []step.Packet
 	deliveries []broadcast.Delivery
 }
 
 func newBench(t testing.TB, options ...func(*broadcast.Config)) *bench {
 	b := &bench{t: t, members: members{self: wire.Member{Name: "self", Addr: addr("self"), Epoch: 1, State: wire.Alive}, places: map[string]int{}}}
-	lan := core.LAN()
+	lan := params.LAN()
 	cfg := broadcast.Config{
 		Members: &b.members, Interval: lan.GossipInterval, ForgetAfter: lan.ForgetAfter, Fanout: lan.GossipFanout, RetransmitMult: lan.RetransmitMult,
 		MessageSize: b.codec.Size, PacketBytes: budget, Streams: true, Limits: broadcast.DefaultLimits(),
@@ -125,10 +126,10 @@ func (b *bench) change(name string, epoch uint64, state wire.State) {
 // receive hands over a packet of a member.
 func (b *bench) receive(sender string, msg wire.Message) {
 	b.t.Helper()
-	b.receiveFrom(core.Path{Addr: addr(sender)}, sender, msg)
+	b.receiveFrom(step.Path{Addr: addr(sender)}, sender, msg)
 }
 
-func (b *bench) receiveFrom(from core.Path, sender string, msg wire.Message) {
+func (b *bench) receiveFrom(from step.Path, sender string, msg wire.Message) {
 	b.t.Helper()
 	if msg.Sender.Name == "" {
 		msg.Sender = wire.Sender{Name: sender, Epoch: 1}
@@ -187,7 +188,7 @@ func (b *bench) inspect(texts ...string) {
 // sent is a packet with its time.
 type sent struct {
 	at time.Duration
-	core.Packet
+	step.Packet
 }
 
 // compareMark hands over the mark in a ping of a member.
@@ -242,7 +243,7 @@ func (b *bench) next(kind uint8) sent {
 
 // only returns the packet of that kind after the last input, and fails unless
 // there is exactly one.
-func (b *bench) only(kind uint8) core.Packet {
+func (b *bench) only(kind uint8) step.Packet {
 	b.t.Helper()
 	found := of(kind, b.packets)
 	if len(found) != 1 {
@@ -251,7 +252,7 @@ func (b *bench) only(kind uint8) core.Packet {
 	return found[0]
 }
 
-func of(kind uint8, packets []core.Packet) (found []core.Packet) {
+func of(kind uint8, packets []step.Packet) (found []step.Packet) {
 	for _, p := range packets {
 		if p.Msg.Kind == kind {
 			found = append(found, p)

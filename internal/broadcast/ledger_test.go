@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim/internal/broadcast"
-	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/internal/sim"
 )
@@ -51,8 +51,8 @@ func newLedger(t *testing.T, seed uint64) *ledger {
 	l.Broadcasts = broadcast.DefaultLimits()
 	l.Net.StreamTime = sim.StreamTime
 	l.OnBroadcast = l.note
-	l.OnEvent = func(n *sim.Node, e *core.Event) {
-		if e.Kind == core.Changed && protocol.Live(e.After.State) {
+	l.OnEvent = func(n *sim.Node, e *step.Event) {
+		if e.Kind == step.Changed && protocol.Live(e.After.State) {
 			key := [2]process{processOf(n), {e.After.Name, l.lifeOf(e.After.Name, e.After.Epoch)}}
 			if _, ok := l.met[key]; !ok {
 				l.met[key] = l.Now()

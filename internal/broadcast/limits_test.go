@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim/internal/broadcast"
-	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/wire"
 )
@@ -143,7 +143,7 @@ func TestAnnouncementsAreFetched(t *testing.T) {
 		}
 	}
 	answer := func(bs ...wire.Broadcast) {
-		b.receiveFrom(core.Path{Addr: asked.To, Stream: true}, "b", wire.Message{Kind: protocol.Fetched, Seq: asked.Msg.Seq, Broadcasts: bs})
+		b.receiveFrom(step.Path{Addr: asked.To, Stream: true}, "b", wire.Message{Kind: protocol.Fetched, Seq: asked.Msg.Seq, Broadcasts: bs})
 	}
 	// c announces it, too, and the stream to b fails.
 	b.push("c", told)
@@ -166,7 +166,7 @@ func TestAnnouncementsAreFetched(t *testing.T) {
 	}
 	answer(whole)
 	b.wantDelivered()
-	b.receiveFrom(core.Path{Addr: "a stream", Stream: true}, "c", wire.Message{Kind: protocol.Fetch, Seq: 9, Broadcasts: []wire.Broadcast{{Origin: "b", Epoch: 1, Seq: 1}}})
+	b.receiveFrom(step.Path{Addr: "a stream", Stream: true}, "c", wire.Message{Kind: protocol.Fetch, Seq: 9, Broadcasts: []wire.Broadcast{{Origin: "b", Epoch: 1, Seq: 1}}})
 	if got := b.only(protocol.Fetched); !got.Stream || !got.Reply || got.Msg.Seq != 9 || len(got.Msg.Broadcasts) != 1 || len(got.Msg.Broadcasts[0].Payload) != 5000 {
 		t.Errorf("answered with %+v", got)
 	}
@@ -198,7 +198,7 @@ func TestWrongAnswersAreNotTaken(t *testing.T) {
 		whole := told
 		whole.Size, whole.Payload = 0, make([]byte, 5000)
 		spoil(&whole)
-		b.receiveFrom(core.Path{Addr: asked.To, Stream: true}, "b", wire.Message{Kind: protocol.Fetched, Seq: asked.Msg.Seq, Broadcasts: []wire.Broadcast{whole}})
+		b.receiveFrom(step.Path{Addr: asked.To, Stream: true}, "b", wire.Message{Kind: protocol.Fetched, Seq: asked.Msg.Seq, Broadcasts: []wire.Broadcast{whole}})
 		if s := b.m.Stats(); s.Fetched != 0 {
 			t.Errorf("%s: %+v", name, s)
 		}
@@ -207,7 +207,7 @@ func TestWrongAnswersAreNotTaken(t *testing.T) {
 	told.Seq++
 	b.push("b", told)
 	asked := b.only(protocol.Fetch)
-	b.receiveFrom(core.Path{Addr: asked.To, Stream: true}, "b", wire.Message{
+	b.receiveFrom(step.Path{Addr: asked.To, Stream: true}, "b", wire.Message{
 		Kind: protocol.Fetched, Seq: asked.Msg.Seq, Broadcasts: []wire.Broadcast{{Origin: "b", Epoch: 1, Seq: told.Seq}},
 	})
 	b.wantDelivered()
@@ -250,7 +250,7 @@ func TestFetchesEnd(t *testing.T) {
 			t.Fatalf("%d questions at a time", n)
 		}
 	}
-	b.receiveFrom(core.Path{Addr: "a stream", Stream: true}, "b", wire.Message{
+	b.receiveFrom(step.Path{Addr: "a stream", Stream: true}, "b", wire.Message{
 		Kind: protocol.Fetched, Seq: 77, Broadcasts: []wire.Broadcast{{Origin: "b", Epoch: 1, Seq: 900, Channel: "c", Payload: make([]byte, 90_000)}},
 	})
 	if s := b.m.Stats(); s.KeptBytes > 256<<10 || s.Kept > 1000 {
@@ -264,7 +264,7 @@ func TestBroadcastsCostNothingWhereThereAreNone(t *testing.T) {
 	b.meet("b")
 	b.receive("b", wire.Message{Kind: protocol.Fetch})
 	b.receive("b", wire.Message{Kind: protocol.Fetched, Broadcasts: []wire.Broadcast{spoken("b", 1)}})
-	b.receiveFrom(core.Path{Addr: "a stream", Stream: true}, "b", wire.Message{Kind: protocol.Fetched, Seq: 1})
+	b.receiveFrom(step.Path{Addr: "a stream", Stream: true}, "b", wire.Message{Kind: protocol.Fetched, Seq: 1})
 	if s := b.m.Stats(); s != (broadcast.Stats{}) {
 		t.Errorf("%+v", s)
 	}

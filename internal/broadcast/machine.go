@@ -3,7 +3,7 @@ package broadcast
 import (
 	"time"
 
-	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/wire"
 )
@@ -84,8 +84,8 @@ type Machine struct {
 	// firstMet is the time at which this node had the first other member, and
 	// joined the same time by the method clock.
 	firstMet, joined time.Duration
-	mark             uint32          // sum of the marks of the origins
-	steps            [nearSteps]step // the last changes of mark, the latest one last
+	mark             uint32              // sum of the marks of the origins
+	steps            [nearSteps]markStep // the last changes of mark, the latest one last
 	difference       difference
 
 	queue   queue
@@ -131,7 +131,7 @@ func New(cfg Config, now time.Duration) *Machine {
 
 // Receive processes a message of one of the kinds that [protocol.IsBroadcast]
 // reports. msg must not change until the outputs are used.
-func (m *Machine) Receive(now time.Duration, from core.Path, msg *wire.Message) {
+func (m *Machine) Receive(now time.Duration, from step.Path, msg *wire.Message) {
 	m.begin(now)
 	var ok bool
 	if m.sender, ok = m.senderOf(from, msg); !ok {
@@ -156,7 +156,7 @@ func (m *Machine) Receive(now time.Duration, from core.Path, msg *wire.Message) 
 // senderOf returns the sender of a message, if it is a member or was one a
 // moment ago. It is known by its name and epoch: the address that a message
 // comes from is another one behind an address translator and over TCP.
-func (m *Machine) senderOf(from core.Path, msg *wire.Message) (wire.Member, bool) {
+func (m *Machine) senderOf(from step.Path, msg *wire.Message) (wire.Member, bool) {
 	if protocol.CheckMessage(msg) != nil || !from.Allows(msg.Sender.Name) {
 		return wire.Member{}, false
 	}

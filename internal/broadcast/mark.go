@@ -67,8 +67,8 @@ func (m *Machine) updateMark(o *origin) {
 // are on their way at once, a list is cheap beside them.
 const nearSteps = 6
 
-// step is a change of the local mark.
-type step struct {
+// markStep is a change of the local mark.
+type markStep struct {
 	by uint32
 	at time.Duration
 }
@@ -103,7 +103,7 @@ func isSum(x uint32, steps []uint32) bool {
 
 func (m *Machine) noteStep(by uint32) {
 	copy(m.steps[:], m.steps[1:])
-	m.steps[nearSteps-1] = step{by, m.now}
+	m.steps[nearSteps-1] = markStep{by, m.now}
 	m.difference.add(-by)
 }
 

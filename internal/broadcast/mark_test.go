@@ -9,7 +9,7 @@ import (
 
 	"github.com/swim-go/swim/codec"
 	"github.com/swim-go/swim/internal/broadcast"
-	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/internal/sim"
 	"github.com/swim-go/swim/internal/test/testenv"
@@ -124,7 +124,7 @@ func TestListsAreATenthOfTheBytes(t *testing.T) {
 		s.Introduce(s.Nodes())
 		s.Run(5 * time.Second)
 		var lists, all, delivered int
-		s.OnPacket = func(_ *sim.Node, p *core.Packet) {
+		s.OnPacket = func(_ *sim.Node, p *step.Packet) {
 			bytes := codec.Msgpack{}.Size(p.Msg)
 			if all += bytes; p.Msg.Kind == protocol.Fetch {
 				lists += bytes

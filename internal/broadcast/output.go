@@ -1,7 +1,7 @@
 package broadcast
 
 import (
-	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/wire"
 )
@@ -18,7 +18,7 @@ type Delivery struct {
 
 // outbox has the outputs of the last input. Its memory is used again.
 type outbox struct {
-	packets    []core.Packet
+	packets    []step.Packet
 	deliveries []Delivery
 	msgs       []*wire.Message
 	lists      []byte // the payloads of lists, which never change either
@@ -54,7 +54,7 @@ func (o *outbox) message() *wire.Message {
 func (o *outbox) retract() { o.packets = o.packets[:len(o.packets)-1] }
 
 // Packets returns the messages to send after the last input.
-func (m *Machine) Packets() []core.Packet { return m.out.packets }
+func (m *Machine) Packets() []step.Packet { return m.out.packets }
 
 // Deliveries returns the broadcasts and gaps for the user after the last input,
 // in this order.
@@ -75,7 +75,7 @@ func (m *Machine) newPacket(to *wire.Member, kind uint8) *wire.Message {
 func (m *Machine) newMessage(to string, kind uint8, stream bool) *wire.Message {
 	msg, self := m.out.message(), m.cfg.Members.Local()
 	msg.Kind, msg.Sender = kind, wire.Sender{Name: self.Name, Epoch: self.Epoch, Incarnation: self.Incarnation}
-	m.out.packets = append(m.out.packets, core.Packet{To: to, Msg: msg, Stream: stream})
+	m.out.packets = append(m.out.packets, step.Packet{To: to, Msg: msg, Stream: stream})
 	return msg
 }
 

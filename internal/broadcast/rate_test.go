@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim/internal/broadcast"
-	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/internal/sim"
 	"github.com/swim-go/swim/internal/test/testenv"
@@ -26,7 +26,7 @@ func TestTwoThousandLargeOnesASecond(t *testing.T) {
 		l := newLedger(t, 1)
 		l.cluster(c.size)
 		packets := map[[2]string]int{}
-		l.OnPacket = func(from *sim.Node, p *core.Packet) { packets[[2]string{from.Name, p.To}]++ }
+		l.OnPacket = func(from *sim.Node, p *step.Packet) { packets[[2]string{from.Name, p.To}]++ }
 		n, begin := l.Node("n0"), l.Now()
 		p := processOf(n)
 		for ms := 1; ms <= 1000*seconds; ms++ {

@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/params"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/wire"
 )
@@ -33,7 +35,7 @@ func TestAckCarriesThePayload(t *testing.T) {
 		}
 	}
 	b.m.SetAckPayload(b.now, []byte("load=9"))
-	b.receiveFrom(core.Path{Addr: "a stream", Stream: true}, "b", wire.Message{Kind: protocol.Ping, Seq: 1, Target: "self"})
+	b.receiveFrom(step.Path{Addr: "a stream", Stream: true}, "b", wire.Message{Kind: protocol.Ping, Seq: 1, Target: "self"})
 	if got := b.only(protocol.Ack).Msg; len(got.Payload) != 0 {
 		t.Errorf("an ack over a stream says %q", got.Payload)
 	}
@@ -44,20 +46,20 @@ func TestAckCarriesThePayload(t *testing.T) {
 func TestAckPayloadAmongClaims(t *testing.T) {
 	b := newBench(t)
 	b.meet("b")
-	b.m.SetAckPayload(b.now, make([]byte, core.MaxAckPayloadBytes))
+	b.m.SetAckPayload(b.now, make([]byte, params.MaxAckPayloadBytes))
 	for i := range 100 {
 		b.gossip("b", claim(fmt.Sprint("n", i), 0, wire.Alive, ""))
 	}
 	b.receive("b", wire.Message{Kind: protocol.Ping, Seq: 1, Target: "self"})
 	ack := b.only(protocol.Ack).Msg
-	if size := b.codec.Size(ack); len(ack.Payload) != core.MaxAckPayloadBytes || size > budget || size < budget-100 {
+	if size := b.codec.Size(ack); len(ack.Payload) != params.MaxAckPayloadBytes || size > budget || size < budget-100 {
 		t.Errorf("%d bytes of payload and %d claims make %d bytes of %d", len(ack.Payload), len(ack.Updates), size, budget)
 	}
 
 	// The response to an unknown address is at most three times as long as
 	// the request.
 	ping := wire.Message{Kind: protocol.Ping, Seq: 1, Target: "self", Sender: wire.Sender{Name: "stranger", Epoch: 1}}
-	b.receiveFrom(core.Path{Addr: "anywhere", Bytes: b.codec.Size(&ping)}, "stranger", ping)
+	b.receiveFrom(step.Path{Addr: "anywhere", Bytes: b.codec.Size(&ping)}, "stranger", ping)
 	if ack := b.only(protocol.Ack).Msg; len(ack.Payload) != 0 || b.m.Stats().PayloadsShed != 1 {
 		t.Errorf("a stranger gets %d bytes, and %d payloads were shed", len(ack.Payload), b.m.Stats().PayloadsShed)
 	}
@@ -69,7 +71,7 @@ func TestPingIsTold(t *testing.T) {
 	b := newBench(t, pings)
 	b.meet("b", "c")
 	answer := func(by string, seq uint32, payload []byte) { // valid until the test has checked it
-		b.m.Receive(b.now, core.Path{Addr: addr(by)}, &wire.Message{
+		b.m.Receive(b.now, step.Path{Addr: addr(by)}, &wire.Message{
 			Kind: protocol.Ack, Seq: seq, Target: "b", Sender: wire.Sender{Name: by, Epoch: 1}, Payload: payload,
 		})
 		b.collect()
@@ -105,7 +107,7 @@ func TestPingIsTold(t *testing.T) {
 		t.Errorf("a relay's answer is told: %+v", b.events)
 	}
 	seq = next()
-	answer("b", seq, make([]byte, core.MaxAckPayloadBytes+1))
+	answer("b", seq, make([]byte, params.MaxAckPayloadBytes+1))
 	if e := one(t, b.events); e.Payload != nil || b.m.Stats().PayloadsShed != 1 {
 		t.Errorf("too long a payload is told: %d bytes", len(e.Payload))
 	}
@@ -118,9 +120,9 @@ func TestPingIsTold(t *testing.T) {
 	}
 }
 
-func one(t *testing.T, events []core.Event) core.Event {
+func one(t *testing.T, events []step.Event) step.Event {
 	t.Helper()
-	if len(events) != 1 || events[0].Kind != core.Pinged {
+	if len(events) != 1 || events[0].Kind != step.Pinged {
 		t.Fatalf("events %+v, want one ping", events)
 	}
 	return events[0]
@@ -139,9 +141,9 @@ func TestRoundTripOfNobody(t *testing.T) {
 // A payload in each ping and ack allocates nothing.
 func TestAckPayloadAllocatesNothing(t *testing.T) {
 	e := newEngine(t, "self", 8)
-	e.m.SetAckPayload(e.now, make([]byte, core.MaxAckPayloadBytes))
+	e.m.SetAckPayload(e.now, make([]byte, params.MaxAckPayloadBytes))
 	ping := e.encode(&wire.Message{Kind: protocol.Ping, Seq: 7, Target: "self", Sender: wire.Sender{Name: "m1", Epoch: 1}})
-	from := core.Path{Addr: addr("m1"), Bytes: len(ping)}
+	from := step.Path{Addr: addr("m1"), Bytes: len(ping)}
 	if n := testing.AllocsPerRun(100, func() {
 		if e.receive(from, ping) != 1 {
 			t.Fatal("not answered")
@@ -149,7 +151,7 @@ func TestAckPayloadAllocatesNothing(t *testing.T) {
 	}); n != 0 {
 		t.Errorf("%v allocations", n)
 	}
-	if err := e.codec.Decode(&e.reply, e.out); err != nil || len(e.reply.Payload) != core.MaxAckPayloadBytes {
+	if err := e.codec.Decode(&e.reply, e.out); err != nil || len(e.reply.Payload) != params.MaxAckPayloadBytes {
 		t.Errorf("the ack is %+v, %v", e.reply, err)
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/wire"
 )
@@ -86,13 +87,13 @@ func TestAdmissionIsAskedOnce(t *testing.T) {
 func TestRefusalIsToldToBoth(t *testing.T) {
 	for _, stream := range []bool{true, false} {
 		b := newBench(t, strict, func(c *core.Config) { c.Streams = stream })
-		from := core.Path{Addr: addr("x"), Stream: stream, Bytes: 400}
+		from := step.Path{Addr: addr("x"), Stream: stream, Bytes: 400}
 		b.receiveFrom(from, "x", wire.Message{Kind: protocol.Sync, Seq: 7, Updates: []wire.Update{claim("x", 0, wire.Alive, "")}})
 		answer := b.only(protocol.Refusal)
 		if answer.Msg.Seq != 7 || string(answer.Msg.Payload) != "no good token" || answer.Stream != stream || len(b.packets) != 1 {
 			t.Errorf("stream %v: %+v", stream, answer)
 		}
-		if e := b.events; len(e) != 1 || e[0].Kind != core.Refused || e[0].After.Name != "x" || e[0].Text != "no good token" {
+		if e := b.events; len(e) != 1 || e[0].Kind != step.Refused || e[0].After.Name != "x" || e[0].Text != "no good token" {
 			t.Errorf("stream %v: told %+v", stream, e)
 		}
 		// The list has no row of the sender.
@@ -101,9 +102,9 @@ func TestRefusalIsToldToBoth(t *testing.T) {
 
 		joiner := newBench(t, func(c *core.Config) { c.Streams = stream })
 		id := joiner.m.Join(0, addr("seed"))
-		joiner.receiveFrom(core.Path{Addr: addr("seed"), Stream: stream}, "seed",
+		joiner.receiveFrom(step.Path{Addr: addr("seed"), Stream: stream}, "seed",
 			wire.Message{Kind: protocol.Refusal, Seq: id, Payload: []byte("no good token")})
-		if e := joiner.events; len(e) != 1 || e[0].Kind != core.Refused || e[0].Seq != id || e[0].By != "seed" || e[0].Text != "no good token" {
+		if e := joiner.events; len(e) != 1 || e[0].Kind != step.Refused || e[0].Seq != id || e[0].By != "seed" || e[0].Text != "no good token" {
 			t.Errorf("stream %v: the joiner is told %+v", stream, e)
 		}
 	}
@@ -146,18 +147,18 @@ func TestForgedRefusalEndsNoJoin(t *testing.T) {
 // With verified senders, a message with another name is dropped.
 func TestSpoofedSender(t *testing.T) {
 	b := newBench(t, func(c *core.Config) { c.Identified = true })
-	b.receiveFrom(core.Path{Addr: "z", Identity: "mallory"}, "x", wire.Message{
+	b.receiveFrom(step.Path{Addr: "z", Identity: "mallory"}, "x", wire.Message{
 		Kind: protocol.Gossip, Updates: []wire.Update{claim("x", 1, wire.Alive, "")},
 	})
 	if _, known := b.m.Member("x"); known || b.m.Stats().MessagesSpoofed != 1 {
 		t.Errorf("believed: %+v", b.m.Stats())
 	}
-	b.receiveFrom(core.Path{Addr: "z", Identity: "x"}, "x", wire.Message{
+	b.receiveFrom(step.Path{Addr: "z", Identity: "x"}, "x", wire.Message{
 		Kind: protocol.Gossip, Updates: []wire.Update{claim("x", 1, wire.Alive, "")},
 	})
 	b.want("x", wire.Alive, 1)
 	// Without an identity, the transport leaves the name unchecked.
-	b.receiveFrom(core.Path{Addr: "z"}, "y", wire.Message{
+	b.receiveFrom(step.Path{Addr: "z"}, "y", wire.Message{
 		Kind: protocol.Gossip, Updates: []wire.Update{claim("y", 1, wire.Alive, "")},
 	})
 	b.want("y", wire.Alive, 1)
@@ -168,7 +169,7 @@ func TestSpoofedSender(t *testing.T) {
 func TestHearsayDeparture(t *testing.T) {
 	known := func(c *core.Config) { c.Identified = true; c.ProbeInterval = time.Hour }
 	tell := func(b *bench, by string, claims ...wire.Update) {
-		b.receiveFrom(core.Path{Addr: addr(by), Identity: by}, by, wire.Message{Kind: protocol.Gossip, Updates: claims})
+		b.receiveFrom(step.Path{Addr: addr(by), Identity: by}, by, wire.Message{Kind: protocol.Gossip, Updates: claims})
 	}
 	start := func() *bench {
 		b := newBench(t, known)
@@ -218,7 +219,7 @@ func TestStrangersAreAnsweredBriefly(t *testing.T) {
 			if kind == protocol.Gossip { // gets a correction
 				msg.Updates = []wire.Update{claim("self", 0, wire.Suspect, "m")}
 			}
-			from := core.Path{Addr: addr("m"), Bytes: b.codec.Size(&msg)}
+			from := step.Path{Addr: addr("m"), Bytes: b.codec.Size(&msg)}
 			if stranger {
 				from.Addr = "victim"
 			}
@@ -247,7 +248,7 @@ func TestStrangersRelayIsBrief(t *testing.T) {
 	}
 	msg := wire.Message{Kind: protocol.PingReq, Seq: 1, Target: "m", Sender: wire.Sender{Name: "mm", Epoch: 1}}
 	size := b.codec.Size(&msg)
-	b.receiveFrom(core.Path{Addr: "victim", Bytes: size}, "mm", msg)
+	b.receiveFrom(step.Path{Addr: "victim", Bytes: size}, "mm", msg)
 	b.ack(b.only(protocol.Ping))
 	if got := b.codec.Size(b.only(protocol.Ack).Msg); b.only(protocol.Ack).To != "victim" || got > 3*size {
 		t.Errorf("%d bytes are answered with %d", size, got)
@@ -302,7 +303,7 @@ func TestAllAnswersTogetherAreBrief(t *testing.T) {
 			t.Fatal(err)
 		}
 		asked, answered, answers := len(data), 0, 0
-		b.receiveBytes(core.Path{Addr: "victim", Bytes: asked}, data)
+		b.receiveBytes(step.Path{Addr: "victim", Bytes: asked}, data)
 		for _, p := range b.packets {
 			if p.To == "victim" {
 				answered += b.codec.Size(p.Msg)
@@ -342,7 +343,7 @@ func TestAllAnswersTogetherAreBriefForAnyReason(t *testing.T) {
 				t.Fatal(err)
 			}
 			answered := 0
-			count := func(ps []core.Packet) {
+			count := func(ps []step.Packet) {
 				for _, p := range ps {
 					if p.To == "victim" {
 						answer, err := b.codec.Append(nil, p.Msg)
@@ -353,7 +354,7 @@ func TestAllAnswersTogetherAreBriefForAnyReason(t *testing.T) {
 					}
 				}
 			}
-			b.receiveBytes(core.Path{Addr: "victim", Bytes: len(data)}, data)
+			b.receiveBytes(step.Path{Addr: "victim", Bytes: len(data)}, data)
 			count(b.packets)
 			if kind == protocol.PingReq {
 				ping := b.only(protocol.Ping)

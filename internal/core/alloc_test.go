@@ -8,6 +8,8 @@ import (
 	"github.com/swim-go/swim/codec"
 	"github.com/swim-go/swim/disseminator"
 	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/params"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/selector"
 	"github.com/swim-go/swim/wire"
@@ -29,7 +31,7 @@ type engine struct {
 // newEngine returns one that knows m0 to m<n-1> and has no waiting updates.
 func newEngine(t testing.TB, name string, n int) *engine {
 	e := &engine{t: t, out: make([]byte, 0, 1<<20)}
-	params := core.LAN()
+	params := params.LAN()
 	params.SyncInterval = 0
 	e.m = core.New(core.Config{
 		Params: params, Name: name, Addr: addr(name), Epoch: 1, Seed: 1,
@@ -37,7 +39,7 @@ func newEngine(t testing.TB, name string, n int) *engine {
 		MessageSize: e.codec.Size, UpdateSize: e.codec.UpdateSize,
 		PacketBytes: budget, Streams: true, MaxMembers: 1 << 17,
 	}, 0)
-	e.receive(core.Path{Addr: "a stream", Stream: true}, e.encode(&wire.Message{
+	e.receive(step.Path{Addr: "a stream", Stream: true}, e.encode(&wire.Message{
 		Kind: protocol.SyncReply, Seq: 1, Sender: wire.Sender{Name: "m0", Epoch: 1}, Updates: tableOf(n),
 	}))
 	if n > 0 {
@@ -66,7 +68,7 @@ func (e *engine) encode(m *wire.Message) []byte {
 
 // receive does the same with a packet as a node, and returns the number of
 // responses.
-func (e *engine) receive(from core.Path, data []byte) int {
+func (e *engine) receive(from step.Path, data []byte) int {
 	if err := e.codec.Decode(&e.in, data); err != nil {
 		e.t.Fatal(err)
 	}
@@ -105,12 +107,12 @@ func (e *engine) period() {
 		}
 		e.reply = wire.Message{Kind: protocol.Ack, Seq: p.Msg.Seq, Target: p.Msg.Target, Sender: wire.Sender{Name: p.Msg.Target, Epoch: 1}}
 		e.data, _ = e.codec.Append(e.data[:0], &e.reply)
-		e.receive(core.Path{Addr: p.To}, e.data)
+		e.receive(step.Path{Addr: p.To}, e.data)
 		return
 	}
 }
 
-var fromM0 = core.Path{Addr: addr("m0")}
+var fromM0 = step.Path{Addr: addr("m0")}
 
 func (e *engine) ping() []byte {
 	return e.encode(&wire.Message{Kind: protocol.Ping, Seq: 7, Target: "self", Sender: wire.Sender{Name: "m0", Epoch: 1}})

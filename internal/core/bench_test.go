@@ -4,7 +4,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/params"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/wire"
 )
@@ -58,7 +59,7 @@ func syncOf5000(b *testing.B, asker string, updates []wire.Update) (answerer *en
 	})
 }
 
-var aStream = core.Path{Addr: "a stream", Stream: true}
+var aStream = step.Path{Addr: "a stream", Stream: true}
 
 // Two nodes with equal lists, both directions.
 func BenchmarkSyncOf5000(b *testing.B) {
@@ -68,7 +69,7 @@ func BenchmarkSyncOf5000(b *testing.B) {
 	for b.Loop() {
 		answerer.receive(aStream, question)
 		asker.receive(aStream, answerer.out)
-		answerer.now += core.LAN().ProbeInterval // the number of responses in a period is limited
+		answerer.now += params.LAN().ProbeInterval // the number of responses in a period is limited
 	}
 	b.ReportMetric(float64(len(answerer.out)), "bytes")
 	if s := asker.m.Stats(); s.ClaimsStale < uint64(5000*b.N) {
@@ -90,7 +91,7 @@ func BenchmarkJoinOf5000(b *testing.B) {
 		if joiner.m.Len() != 5002 {
 			b.Fatalf("knows %d", joiner.m.Len())
 		}
-		answerer.now += core.LAN().ProbeInterval // the number of responses in a period is limited
+		answerer.now += params.LAN().ProbeInterval // the number of responses in a period is limited
 	}
 }
 

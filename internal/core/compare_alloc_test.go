@@ -8,6 +8,8 @@ import (
 
 	"github.com/swim-go/swim/disseminator"
 	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/params"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/selector"
 	"github.com/swim-go/swim/wire"
@@ -23,12 +25,12 @@ func (*silent) Next(*rand.Rand) (wire.Ref, bool) { return 0, false }
 func newComparer(t testing.TB, n int) *engine {
 	e := &engine{t: t, out: make([]byte, 0, 1<<20)}
 	e.m = core.New(core.Config{
-		Params: core.LAN(), Name: "self", Addr: addr("self"), Epoch: 1, Seed: 1,
+		Params: params.LAN(), Name: "self", Addr: addr("self"), Epoch: 1, Seed: 1,
 		Selector: new(silent), Disseminator: new(disseminator.Piggyback),
 		MessageSize: e.codec.Size, UpdateSize: e.codec.UpdateSize,
 		PacketBytes: budget, Streams: true, MaxMembers: 1 << 17,
 	}, 0)
-	e.receive(core.Path{Addr: "a stream", Stream: true}, e.encode(&wire.Message{
+	e.receive(step.Path{Addr: "a stream", Stream: true}, e.encode(&wire.Message{
 		Kind: protocol.SyncReply, Seq: 1, Sender: wire.Sender{Name: "m0", Epoch: 1}, Updates: tableOf(n),
 	}))
 	return e
@@ -43,7 +45,7 @@ func (e *engine) compare(bitmap []byte) {
 	p := e.m.Packets()[0]
 	e.reply = wire.Message{Kind: protocol.Comparison, Seq: p.Msg.Seq, Payload: bitmap[:(len(p.Msg.Payload)/2+7)/8], Sender: wire.Sender{Name: "m0", Epoch: 1}}
 	e.data, _ = e.codec.Append(e.data[:0], &e.reply)
-	e.receive(core.Path{Addr: p.To}, e.data)
+	e.receive(step.Path{Addr: p.To}, e.data)
 }
 
 func TestComparingEqualTablesAllocatesNothing(t *testing.T) {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/swim-go/swim/codec"
 	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/internal/sim"
 	"github.com/swim-go/swim/internal/test/testenv"
@@ -49,7 +50,7 @@ func newPair(t testing.TB, streams bool, configure ...func(*core.Config)) *pair 
 		}
 	}
 	p.a, p.b = s.Start("a"), s.Start("b")
-	p.s.OnPacket = func(_ *sim.Node, packet *core.Packet) {
+	p.s.OnPacket = func(_ *sim.Node, packet *step.Packet) {
 		data, err := codecOf.Append(nil, packet.Msg)
 		if err != nil {
 			t.Fatal(err)
@@ -79,7 +80,7 @@ func (p *pair) tell(n *sim.Node, members ...wire.Member) {
 	for _, m := range members {
 		msg.Updates = append(msg.Updates, proved(wire.Update{Member: m}))
 	}
-	p.s.Inject(n, core.Path{Addr: "10.255.0.1:1"}, &msg)
+	p.s.Inject(n, step.Path{Addr: "10.255.0.1:1"}, &msg)
 }
 
 // both adds n rows to both lists.

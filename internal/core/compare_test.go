@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/wire"
@@ -45,7 +46,7 @@ func TestComparisonByItsSteps(t *testing.T) {
 		// The response requests the known rows and has an outdated one.
 		newer := claim("x", 3, wire.Alive, "")
 		b.gossip("x", newer)
-		path := core.Path{Addr: addr("seed"), Stream: streams}
+		path := step.Path{Addr: addr("seed"), Stream: streams}
 		wanted := rows.Msg.Payload[6:] // the fingerprints of all, but x has changed since
 		b.receiveFrom(path, "seed", wire.Message{
 			Kind: protocol.SyncReply, Seq: rows.Msg.Seq, Payload: wanted, Updates: []wire.Update{claim("x", 1, wire.Alive, ""), claim("z", 0, wire.Alive, "")},
@@ -54,7 +55,7 @@ func TestComparisonByItsSteps(t *testing.T) {
 		if last.Stream != streams || len(last.Msg.Payload) > 0 || len(last.Msg.Updates) != 4 || len(about("z", b.packets)) > 0 {
 			t.Errorf("streams %v: %+v", streams, last.Msg)
 		}
-		if told := about("x", []core.Packet{last}); len(told) != 1 || told[0].Incarnation != 3 {
+		if told := about("x", []step.Packet{last}); len(told) != 1 || told[0].Incarnation != 3 {
 			t.Errorf("of x it tells %+v", told)
 		}
 		b.want("z", wire.Alive, 0)
@@ -119,7 +120,7 @@ func TestWhoIsNewGetsTheWholeTable(t *testing.T) {
 func TestBusy(t *testing.T) {
 	b := newBench(t)
 	b.meet("x")
-	count := func(kind, answer uint8, path core.Path, sender wire.Sender) (answered, later int) {
+	count := func(kind, answer uint8, path step.Path, sender wire.Sender) (answered, later int) {
 		for range 40 {
 			b.receiveFrom(path, "", wire.Message{Kind: kind, Seq: 1, Sender: sender, Payload: make([]byte, 2)})
 			if p := b.only(answer); p.Msg.Cursor != laterCursor {
@@ -131,7 +132,7 @@ func TestBusy(t *testing.T) {
 		return answered, later
 	}
 	x := wire.Sender{Name: "x", Epoch: 1}
-	packet, stream := core.Path{Addr: addr("x")}, core.Path{Addr: "a stream", Stream: true}
+	packet, stream := step.Path{Addr: addr("x")}, step.Path{Addr: "a stream", Stream: true}
 	if answered, later := count(protocol.Compare, protocol.Comparison, packet, x); answered != 32 || later != 8 {
 		t.Errorf("%d comparisons answered, %d put off", answered, later)
 	}
@@ -165,7 +166,7 @@ func TestAskedToComeLater(t *testing.T) {
 	}
 	for _, streams := range []bool{true, false} {
 		b := newBench(t, func(c *core.Config) { c.Streams = streams })
-		path := core.Path{Addr: addr("seed"), Stream: streams}
+		path := step.Path{Addr: addr("seed"), Stream: streams}
 		id := b.m.Join(b.now, addr("seed"))
 		b.collect()
 		if !streams {
@@ -186,7 +187,7 @@ func TestAskedToComeLater(t *testing.T) {
 			}
 		}
 		b.receiveFrom(path, "seed", wire.Message{Kind: protocol.SyncReply, Seq: id, Updates: []wire.Update{claim("seed", 0, wire.Alive, "")}})
-		if e := b.ended(); len(e) != 1 || e[0].Kind != core.Synced || b.m.Stats().Deferred != 3 {
+		if e := b.ended(); len(e) != 1 || e[0].Kind != step.Synced || b.m.Stats().Deferred != 3 {
 			t.Errorf("streams %v: %+v", streams, e)
 		}
 		id = b.m.Join(b.now, addr("seed"))
@@ -196,7 +197,7 @@ func TestAskedToComeLater(t *testing.T) {
 			b.receiveFrom(path, "seed", wire.Message{Kind: protocol.SyncReply, Seq: id, Cursor: laterCursor})
 			b.until(b.m.Deadline())
 		}
-		if e := b.ended(); len(e) != 1 || e[0].Kind != core.Unanswered || b.now != began+30*time.Second {
+		if e := b.ended(); len(e) != 1 || e[0].Kind != step.Unanswered || b.now != began+30*time.Second {
 			t.Errorf("streams %v: one that is always busy: %v after %v", streams, e, b.now-began)
 		}
 	}
@@ -222,7 +223,7 @@ func TestComparisonsAmplifyLittle(t *testing.T) {
 		} {
 			msg.Sender = wire.Sender{Name: "z"}
 			asked := b.codec.Size(&msg)
-			b.receiveFrom(core.Path{Addr: "nowhere", Bytes: asked}, "z", msg)
+			b.receiveFrom(step.Path{Addr: "nowhere", Bytes: asked}, "z", msg)
 			sum := 0
 			for _, p := range b.packets {
 				sum += b.codec.Size(p.Msg)
@@ -270,7 +271,7 @@ func TestComparisonsOfAnybody(t *testing.T) {
 			if rng.IntN(3) == 0 {
 				msg.Updates = []wire.Update{claim("b", rng.Uint32N(3), wire.Alive+wire.State(rng.IntN(4)), "")}
 			}
-			b.receiveFrom(core.Path{Addr: addr("seed"), Stream: seed%2 == 0}, "seed", msg)
+			b.receiveFrom(step.Path{Addr: addr("seed"), Stream: seed%2 == 0}, "seed", msg)
 			if len(b.packets) > 3 || len(b.table()) > 12 {
 				t.Fatalf("seed %d: %v after %+v", seed, describe(b.packets), msg)
 			}
@@ -292,7 +293,7 @@ func TestStaleRowsAreAnswered(t *testing.T) {
 	b := newBench(t)
 	b.meet("x")
 	b.gossip("x", claim("y", 4, wire.Alive, ""), claim("z", 2, wire.Failed, "x"))
-	b.receiveFrom(core.Path{Addr: "a stream", Stream: true}, "x", wire.Message{
+	b.receiveFrom(step.Path{Addr: "a stream", Stream: true}, "x", wire.Message{
 		Kind: protocol.Sync, Seq: 3, Cursor: laterCursor,
 		Updates: []wire.Update{claim("y", 3, wire.Alive, ""), claim("z", 1, wire.Alive, ""), claim("x", 0, wire.Alive, ""), claim("w", 0, wire.Alive, "")},
 	})
@@ -309,7 +310,7 @@ func TestWantedPrintsOfAnybody(t *testing.T) {
 	b.meet("seed")
 	b.compare(b.next(protocol.Compare).Msg.Seq, 0, 1)
 	rows := b.only(protocol.Sync)
-	b.receiveFrom(core.Path{Addr: addr("seed"), Stream: true}, "seed", wire.Message{Kind: protocol.SyncReply, Seq: rows.Msg.Seq, Payload: rows.Msg.Payload[6:9]})
+	b.receiveFrom(step.Path{Addr: addr("seed"), Stream: true}, "seed", wire.Message{Kind: protocol.SyncReply, Seq: rows.Msg.Seq, Payload: rows.Msg.Payload[6:9]})
 	if len(b.packets) > 0 || b.m.Stats().MessagesInvalid != 1 {
 		t.Errorf("%v %+v", describe(b.packets), b.m.Stats())
 	}

@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/params"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/internal/sim"
 	"github.com/swim-go/swim/wire"
@@ -22,7 +24,7 @@ func TestReturnFromAForgedEpoch(t *testing.T) {
 				victim := s.Node("n1").M
 				forged := wire.Update{Member: victim.Local()}
 				forged.State, forged.Epoch = state, forged.Epoch+1<<50
-				s.Inject(s.Node("n0"), core.Path{Addr: addr("forger")}, &wire.Message{
+				s.Inject(s.Node("n0"), step.Path{Addr: addr("forger")}, &wire.Message{
 					Kind: protocol.Gossip, Sender: wire.Sender{Name: "forger", Epoch: 1}, Updates: []wire.Update{forged},
 				})
 				if !s.RunUntil(s.Now()+15*time.Second, func() bool {
@@ -52,7 +54,7 @@ func yielding(t *testing.T) *bench {
 
 func TestYieldingLastsWhileTheSuccessorRefutes(t *testing.T) {
 	b := yielding(t)
-	period := core.LAN().ProbeInterval
+	period := params.LAN().ProbeInterval
 	b.gossip("b", later(5, 0, wire.Failed)) // a process between the two
 	b.gossip("b", later(9, 0, wire.Failed))
 	b.until(b.now + period/2)
@@ -105,7 +107,7 @@ func TestRespondingInPlaceOfTheSuccessor(t *testing.T) {
 // While members report a later process, this process reminds it of the conflict
 // every few periods.
 func TestRemindersOfAConflict(t *testing.T) {
-	const periods = 3*core.ConflictPeriods + 2
+	const periods = 3*params.ConflictPeriods + 2
 	for name, want := range map[string]int{"reported": 4, "only contacted": 0, "reported once": 1, "ended": 0, "left": 0, "guest": 0} {
 		b, other := newBench(t, func(c *core.Config) { c.NoReminders = name == "guest" }), later(9, 0, wire.Alive)
 		other.Addr = "elsewhere"
@@ -124,7 +126,7 @@ func TestRemindersOfAConflict(t *testing.T) {
 			} else if name == "left" && i == 0 {
 				b.m.Leave(b.now)
 			}
-			for _, p := range b.until(b.now + core.LAN().ProbeInterval) {
+			for _, p := range b.until(b.now + params.LAN().ProbeInterval) {
 				if p.To == other.Addr && p.Msg.Updates[0].Epoch == 1 && *protocol.Receiver(p.Msg) == protocol.NameHash("self") {
 					reminders++
 				}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/wire"
 )
@@ -21,23 +22,23 @@ func numbered(n int) (names []string) {
 func TestCongestionLimitsChecks(t *testing.T) {
 	for _, test := range []struct {
 		name      string
-		sign      func(b *bench, old []core.Packet)
+		sign      func(b *bench, old []step.Packet)
 		congested bool
 	}{
-		{"no sign", func(*bench, []core.Packet) {}, false},
-		{"short pause", func(b *bench, _ []core.Packet) { b.m.Resumed(b.now, 50*time.Millisecond) }, false},
-		{"long pause", func(b *bench, _ []core.Packet) { b.m.Resumed(b.now, time.Second) }, false},
-		{"two long pauses", func(b *bench, _ []core.Packet) {
+		{"no sign", func(*bench, []step.Packet) {}, false},
+		{"short pause", func(b *bench, _ []step.Packet) { b.m.Resumed(b.now, 50*time.Millisecond) }, false},
+		{"long pause", func(b *bench, _ []step.Packet) { b.m.Resumed(b.now, time.Second) }, false},
+		{"two long pauses", func(b *bench, _ []step.Packet) {
 			b.m.Resumed(b.now, time.Second)
 			b.m.Resumed(b.now, 900*time.Millisecond)
 		}, true},
-		{"one is late", func(b *bench, old []core.Packet) { b.ack(old[0]); b.ack(old[0]) }, false},
-		{"two are late", func(b *bench, old []core.Packet) { b.ack(old[0]); b.ack(old[1]) }, true},
+		{"one is late", func(b *bench, old []step.Packet) { b.ack(old[0]); b.ack(old[0]) }, false},
+		{"two are late", func(b *bench, old []step.Packet) { b.ack(old[0]); b.ack(old[1]) }, true},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			b := newBench(t)
 			b.meet(numbered(50)...)
-			var old []core.Packet
+			var old []step.Packet
 			for range 4 {
 				old = append(old, b.next(protocol.Ping).Packet)
 				b.ack(old[len(old)-1])

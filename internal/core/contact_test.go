@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/wire"
 )
@@ -70,7 +71,7 @@ func TestLastCallsReachTheLastContact(t *testing.T) {
 	b.gossip("m1") // it is heard, but may not hear this node
 	requests := of(protocol.PingReq, plain(b.until(20*time.Second)))
 	for _, relay := range []string{"witness", "near"} {
-		if !slices.ContainsFunc(requests, func(p core.Packet) bool { return p.To == addr(relay) }) {
+		if !slices.ContainsFunc(requests, func(p step.Packet) bool { return p.To == addr(relay) }) {
 			t.Errorf("no last call asks %s: %v", relay, describe(requests))
 		}
 	}
@@ -102,14 +103,14 @@ func TestOnlyProofOfAnEndIsNotChecked(t *testing.T) {
 func TestLateVerdictIsToldAgain(t *testing.T) {
 	b := newBench(t)
 	b.meet("a", "b", "c")
-	for _, step := range []struct {
+	for _, stage := range []struct {
 		after time.Duration
 		by    string // none in the pings of a member that still believes it
 		told  bool
 	}{{0, "a", true}, {20 * time.Second, "a", false}, {20 * time.Second, "", false}, {0, "a", true}, {time.Second, "a", false}} {
-		b.keepWell(step.after)
-		b.gossip("a", claim("self", 0, wire.Failed, step.by))
-		if told := slices.ContainsFunc(b.events, func(e core.Event) bool { return e.Kind == core.DeclaredFailed }); told != step.told {
+		b.keepWell(stage.after)
+		b.gossip("a", claim("self", 0, wire.Failed, stage.by))
+		if told := slices.ContainsFunc(b.events, func(e step.Event) bool { return e.Kind == step.DeclaredFailed }); told != stage.told {
 			t.Errorf("at %v the verdict is told: %v", b.now, told)
 		}
 	}
@@ -123,7 +124,7 @@ func TestReplacedProcessAccusesNobody(t *testing.T) {
 	b.gossip("a", claim("b", 0, wire.Suspect, "a"), proved(claim("c", 0, wire.Failed, "a")), claim("self", 0, wire.Failed, "a"))
 	b.want("b", wire.Alive, 0)
 	b.want("c", wire.Alive, 0)
-	if slices.ContainsFunc(b.events, func(e core.Event) bool { return e.Kind == core.DeclaredFailed }) {
+	if slices.ContainsFunc(b.events, func(e step.Event) bool { return e.Kind == step.DeclaredFailed }) {
 		t.Error("its verdict about this node is told")
 	}
 }
@@ -131,7 +132,7 @@ func TestReplacedProcessAccusesNobody(t *testing.T) {
 func TestJoinThatWaitedInAPauseNeedsAnAnswer(t *testing.T) {
 	b := newBench(t)
 	b.m.Resumed(0, time.Minute)
-	b.receiveFrom(core.Path{Addr: addr("x"), Stream: true}, "x", wire.Message{Kind: protocol.Sync, Seq: 1, Updates: []wire.Update{claim("x", 0, wire.Alive, "")}})
+	b.receiveFrom(step.Path{Addr: addr("x"), Stream: true}, "x", wire.Message{Kind: protocol.Sync, Seq: 1, Updates: []wire.Update{claim("x", 0, wire.Alive, "")}})
 	if b.m.Len() != 1 {
 		t.Fatal("x is listed, and may be gone for a minute")
 	}
@@ -147,7 +148,7 @@ func TestNewsGoesRoundTheRing(t *testing.T) {
 	b.keepWell(5 * time.Second)
 	b.gossip("m1", claim("m1", 1, wire.Alive, ""))
 	round := of(protocol.Gossip, plain(b.until(b.now)))
-	if len(round) != 3 || !slices.ContainsFunc(round, func(p core.Packet) bool { return p.To == neighbour.To }) {
+	if len(round) != 3 || !slices.ContainsFunc(round, func(p step.Packet) bool { return p.To == neighbour.To }) {
 		t.Errorf("the first round is %v, and the neighbour %s", describe(round), neighbour.To)
 	}
 }

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/internal/sim"
 	"github.com/swim-go/swim/wire"
@@ -111,7 +111,7 @@ func TestStreamsOfOthersEndASuspicion(t *testing.T) {
 	for opener, want := range map[string]wire.State{"d": wire.Failed, "b": wire.Suspect} {
 		b, _ := accusing(t, "c")
 		for range 30 {
-			b.receiveFrom(core.Path{Addr: "a stream", Stream: true}, opener, wire.Message{Kind: protocol.Ping, Seq: 1, Target: "self"})
+			b.receiveFrom(step.Path{Addr: "a stream", Stream: true}, opener, wire.Message{Kind: protocol.Ping, Seq: 1, Target: "self"})
 			b.until(b.now + time.Second)
 		}
 		b.want("b", want, 3)

@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/internal/sim"
 	"github.com/swim-go/swim/internal/test/testenv"
@@ -49,7 +49,7 @@ func TestEndOfAllOthersIsPrivate(t *testing.T) {
 	}
 	b.m.EndedUnseen(b.now, "c", 1)
 	events := b.m.Events()
-	if len(events) != 5 || events[0].Kind != core.Isolated || !events[4].Private || events[4].After.State != wire.Failed || events[4].Reason != protocol.PortClosed {
+	if len(events) != 5 || events[0].Kind != step.Isolated || !events[4].Private || events[4].After.State != wire.Failed || events[4].Reason != protocol.PortClosed {
 		t.Errorf("%+v", events)
 	}
 	if b.m.Len() != 1 || b.news.Len() != 0 {

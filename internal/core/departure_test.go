@@ -7,15 +7,16 @@ import (
 	"time"
 
 	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/internal/sim"
 	"github.com/swim-go/swim/wire"
 )
 
 // departed returns the Departed events of the last input.
-func (b *bench) departed() (events []core.Event) {
+func (b *bench) departed() (events []step.Event) {
 	for _, e := range b.events {
-		if e.Kind == core.Departed {
+		if e.Kind == step.Departed {
 			events = append(events, e)
 		}
 	}
@@ -23,7 +24,7 @@ func (b *bench) departed() (events []core.Event) {
 }
 
 // leave calls Leave and returns the receivers of the notices.
-func (b *bench) leave() []core.Packet {
+func (b *bench) leave() []step.Packet {
 	b.t.Helper()
 	b.m.Leave(b.now)
 	b.collect()
@@ -124,7 +125,7 @@ func TestFarewellCarriesTheDeparture(t *testing.T) {
 	long := strings.Repeat("n", 200)
 	b.meet("b", long)
 	for _, p := range b.leave() {
-		if p.Msg.Target == long || len(about("self", []core.Packet{p})) != 1 {
+		if p.Msg.Target == long || len(about("self", []step.Packet{p})) != 1 {
 			t.Errorf("to %.9s... with %d claims", p.Msg.Target, len(p.Msg.Updates))
 		}
 	}
@@ -144,8 +145,8 @@ func TestDepartureDoesNotWaitForTheDead(t *testing.T) {
 		}
 		s.Run(10 * time.Second)
 		known := -1
-		s.OnEvent = func(n *sim.Node, e *core.Event) {
-			if n == leaver && e.Kind == core.Departed {
+		s.OnEvent = func(n *sim.Node, e *step.Event) {
+			if n == leaver && e.Kind == step.Departed {
 				known = e.Count
 			}
 		}

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/internal/sim"
 	"github.com/swim-go/swim/internal/test/testenv"
@@ -22,7 +22,7 @@ func TestLeaversDoNotConfirmEachOther(t *testing.T) {
 		t.Error("one that leaves is taken for one that passes it on")
 	}
 	b.receive("c", wire.Message{Kind: protocol.Ping, Seq: 7, Target: "self"})
-	if u := about("self", []core.Packet{b.only(protocol.Ack)}); len(u) == 0 || u[0].State != wire.Left {
+	if u := about("self", []step.Packet{b.only(protocol.Ack)}); len(u) == 0 || u[0].State != wire.Left {
 		t.Errorf("an ack of one that left says %+v", u)
 	}
 	b.ack(told[1])
@@ -31,7 +31,7 @@ func TestLeaversDoNotConfirmEachOther(t *testing.T) {
 	}
 	b.until(b.now + time.Minute) // gossip no longer carries it
 	b.receive("c", wire.Message{Kind: protocol.Ping, Seq: 8, Target: "self"})
-	if u := about("self", []core.Packet{b.only(protocol.Ack)}); len(u) == 0 || u[0].State != wire.Left {
+	if u := about("self", []step.Packet{b.only(protocol.Ack)}); len(u) == 0 || u[0].State != wire.Left {
 		t.Errorf("a minute later an ack says %+v", u)
 	}
 }
@@ -41,8 +41,8 @@ func TestAllLeave(t *testing.T) {
 	s := sim.New(1)
 	clusterOf(t, s, 12)
 	over := 0
-	s.OnEvent = func(n *sim.Node, e *core.Event) {
-		if e.Kind == core.Departed {
+	s.OnEvent = func(n *sim.Node, e *step.Event) {
+		if e.Kind == step.Departed {
 			over++
 			s.At(s.Now()+time.Millisecond, func() { s.Crash(n) })
 		}
@@ -65,8 +65,8 @@ func TestScaleDown(t *testing.T) {
 			for seed := range uint64(20) {
 				s := sim.New(seed + 1)
 				clusterOf(t, s, size)
-				s.OnEvent = func(n *sim.Node, e *core.Event) {
-					if e.Kind == core.Departed {
+				s.OnEvent = func(n *sim.Node, e *step.Event) {
+					if e.Kind == step.Departed {
 						s.At(s.Now()+time.Millisecond, func() { s.Crash(n) })
 					}
 				}
@@ -96,11 +96,11 @@ func TestDepartureFromEndedMembers(t *testing.T) {
 		}
 		b.leave()
 		end := b.now + 4*time.Second
-		var over []core.Event
+		var over []step.Event
 		for len(over) == 0 && b.m.Deadline() <= end {
 			for _, s := range b.until(b.m.Deadline()) {
 				if s.Stream {
-					b.m.Unsent(b.now, s.Msg.Seq, core.PortClosed)
+					b.m.Unsent(b.now, s.Msg.Seq, step.PortClosed)
 				}
 			}
 			over = b.departed()
@@ -120,7 +120,7 @@ func TestDepartureTriesAgain(t *testing.T) {
 	for b.m.Deadline() < 3*time.Second {
 		for _, s := range b.until(b.m.Deadline()) {
 			if s.Stream {
-				b.m.Unsent(b.now, s.Msg.Seq, core.Dropped)
+				b.m.Unsent(b.now, s.Msg.Seq, step.Dropped)
 				streams++
 			}
 		}

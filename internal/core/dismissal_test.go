@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/wire"
 )
@@ -18,7 +19,7 @@ func dismissal(name string, incarnation uint32, by string) wire.Update {
 
 // dismisser returns the member whose dismissal the last input has reported, or "".
 func (b *bench) dismisser() string {
-	if i := slices.IndexFunc(b.events, func(e core.Event) bool { return e.Kind == core.Dismissed }); i >= 0 {
+	if i := slices.IndexFunc(b.events, func(e step.Event) bool { return e.Kind == step.Dismissed }); i >= 0 {
 		return b.events[i].By
 	}
 	return ""
@@ -150,11 +151,11 @@ func TestComparisonOfDismissals(t *testing.T) {
 			}
 			return b
 		}
-		pass := func(to *bench, p core.Packet) {
+		pass := func(to *bench, p step.Packet) {
 			if c.earlier {
 				*protocol.Dismissals(p.Msg) = 0
 			}
-			to.receiveFrom(core.Path{Addr: "stream", Stream: true}, "", *p.Msg)
+			to.receiveFrom(step.Path{Addr: "stream", Stream: true}, "", *p.Msg)
 		}
 		asker, responder := start("a", "b", c.asker), start("b", "a", c.responder)
 		pass(responder, asker.next(protocol.Compare).Packet)

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/wire"
 )
@@ -17,7 +18,7 @@ func (b *bench) ackStream() {
 	for !p.Stream {
 		p = b.next(protocol.Ping)
 	}
-	b.receiveFrom(core.Path{Addr: p.To, Stream: true}, p.Msg.Target, wire.Message{
+	b.receiveFrom(step.Path{Addr: p.To, Stream: true}, p.Msg.Target, wire.Message{
 		Kind: protocol.Ack, Seq: p.Msg.Seq, Target: p.Msg.Target,
 	})
 }
@@ -42,7 +43,7 @@ func TestGossipOverStreams(t *testing.T) {
 		b.collect()
 		for {
 			for _, p := range b.until(b.m.Deadline()) {
-				if len(about("self", []core.Packet{p.Packet})) > 0 && (p.Stream || p.Msg.Kind == protocol.Gossip) {
+				if len(about("self", []step.Packet{p.Packet})) > 0 && (p.Stream || p.Msg.Kind == protocol.Gossip) {
 					b.news.Forget("self")
 					return p.Stream
 				}
@@ -81,7 +82,7 @@ func TestComparisonChangesItsPath(t *testing.T) {
 	if first.Stream || !second.Stream || second.To != first.To || second.at != 2*time.Second {
 		t.Fatalf("%+v, and then %+v", first, second)
 	}
-	path := core.Path{Addr: addr("seed"), Stream: true}
+	path := step.Path{Addr: addr("seed"), Stream: true}
 	b.receiveFrom(path, "seed", wire.Message{Kind: protocol.Comparison, Seq: second.Msg.Seq, Payload: []byte{1}})
 	if rows := b.only(protocol.Sync); !rows.Stream {
 		t.Error("the rows go in packets, which are lost")
@@ -120,7 +121,7 @@ func TestBlockedStreamsAreFound(t *testing.T) {
 			b.receive("x", wire.Message{Kind: protocol.Comparison, Seq: b.next(protocol.Compare).Msg.Seq, Payload: []byte{0}})
 		}
 		for _, e := range b.events {
-			if e.Kind == core.StreamsBlocked && e.After.Name == "x" {
+			if e.Kind == step.StreamsBlocked && e.After.Name == "x" {
 				told++
 			}
 		}
@@ -129,7 +130,7 @@ func TestBlockedStreamsAreFound(t *testing.T) {
 		t.Errorf("told %d times, counted %d", told, b.m.Stats().StreamsBlocked)
 	}
 	q := b.next(protocol.Compare)
-	path := core.Path{Addr: addr("x"), Stream: true}
+	path := step.Path{Addr: addr("x"), Stream: true}
 	b.receiveFrom(path, "x", wire.Message{Kind: protocol.Comparison, Seq: q.Msg.Seq, Payload: []byte{0}})
 	if b.m.StreamsBlocked("x") {
 		t.Error("still blocked, although a stream was answered")
@@ -172,10 +173,10 @@ func TestJoinInPackets(t *testing.T) {
 		if knock := b.answerKnock(); knock.Stream || knock.at != time.Second || b.only(protocol.Sync).Stream {
 			t.Fatalf("%+v, then %v", knock, describe(b.packets))
 		}
-		b.receiveFrom(core.Path{Addr: addr("seed"), Stream: streams}, "seed", wire.Message{
+		b.receiveFrom(step.Path{Addr: addr("seed"), Stream: streams}, "seed", wire.Message{
 			Kind: protocol.SyncReply, Seq: id, Updates: []wire.Update{claim("seed", 0, wire.Alive, "")},
 		})
-		if e := b.ended(); len(e) != 1 || e[0].Kind != core.Synced || e[0].Seq != id {
+		if e := b.ended(); len(e) != 1 || e[0].Kind != step.Synced || e[0].Seq != id {
 			t.Errorf("streams %v: %+v", streams, e)
 		}
 	}
@@ -210,7 +211,7 @@ func TestSilentSeed(t *testing.T) {
 	for b.collect(); len(b.ended()) == 0; {
 		b.until(b.m.Deadline())
 	}
-	if e := b.ended(); e[0].Kind != core.Unanswered || e[0].Seq != id || b.now != failed+2*time.Second {
+	if e := b.ended(); e[0].Kind != step.Unanswered || e[0].Seq != id || b.now != failed+2*time.Second {
 		t.Errorf("%v later: %+v", b.now-failed, e)
 	}
 }
@@ -224,7 +225,7 @@ func TestListInPackets(t *testing.T) {
 	}
 	msg := wire.Message{Kind: protocol.Sync, Seq: 1, Sender: wire.Sender{Name: "new", Epoch: 1}, Payload: make([]byte, 100)}
 	size := b.codec.Size(&msg)
-	b.receiveFrom(core.Path{Addr: "anywhere", Bytes: size}, "new", msg)
+	b.receiveFrom(step.Path{Addr: "anywhere", Bytes: size}, "new", msg)
 	if reply := b.only(protocol.SyncReply); reply.Stream || b.codec.Size(reply.Msg) > 3*size || len(reply.Msg.Updates) == 0 || reply.Msg.Cursor == 0 {
 		t.Errorf("%d bytes are answered by %d: %+v", size, b.codec.Size(reply.Msg), reply.Msg)
 	}
@@ -262,8 +263,8 @@ func TestSlowStreamAfterPage(t *testing.T) {
 	for i := range 100 {
 		list.Updates = append(list.Updates, claim(fmt.Sprint("m", i), 0, wire.Alive, ""))
 	}
-	b.receiveFrom(core.Path{Addr: addr("seed"), Stream: true}, "seed", list)
-	if e := b.ended(); len(e) != 1 || e[0].Kind != core.Synced || e[0].Seq != id {
+	b.receiveFrom(step.Path{Addr: addr("seed"), Stream: true}, "seed", list)
+	if e := b.ended(); len(e) != 1 || e[0].Kind != step.Synced || e[0].Seq != id {
 		t.Errorf("it ends with %+v", e)
 	}
 	if got := b.news.Len(); got > 1 {
@@ -299,7 +300,7 @@ func TestCrowdedStreamsRaiseNoSuspicion(t *testing.T) {
 		b.tickByTick(b.now+4*time.Second, func() {
 			for _, p := range b.packets {
 				if p.Stream {
-					b.m.Unsent(b.now, p.Msg.Seq, core.Crowded)
+					b.m.Unsent(b.now, p.Msg.Seq, step.Crowded)
 				}
 			}
 		})
@@ -340,7 +341,7 @@ func TestProbeWaitsForConnection(t *testing.T) {
 			c.Connecting = func(to string) bool { return to == addr("x") && b.now < lasts }
 		})
 		b.meet("x", "y")
-		var waiting []core.Packet
+		var waiting []step.Packet
 		for b.now < 20*time.Second {
 			for _, p := range b.until(b.now + 50*time.Millisecond) {
 				if p.Msg.Kind == protocol.Ping && p.Msg.Target == "y" {

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/selector"
 	"github.com/swim-go/swim/wire"
@@ -56,9 +57,9 @@ func (b *bench) sane(before wire.Member, left bool) {
 
 // wantOrder fails if a change lowers a belief. It leaves out the states that only the users
 // of this node see: the row of the member has another one, and the next change begins there.
-func (b *bench) wantOrder(e *core.Event) {
+func (b *bench) wantOrder(e *step.Event) {
 	b.t.Helper()
-	if e.Kind != core.Changed {
+	if e.Kind != step.Changed {
 		return
 	}
 	name := cmp.Or(e.After.Name, e.Before.Name)
@@ -94,7 +95,7 @@ func FuzzReceive(f *testing.F) {
 		b := prey(t, stream)
 		for range 2 {
 			before := b.m.Local()
-			b.receiveBytes(core.Path{Addr: addr("b"), Stream: stream}, append([]byte(nil), data...))
+			b.receiveBytes(step.Path{Addr: addr("b"), Stream: stream}, append([]byte(nil), data...))
 			b.sane(before, false)
 		}
 		for range 20 {
@@ -152,7 +153,7 @@ func (b *bench) command(p *script, left *bool) {
 	case 2:
 		b.m.Send(b.now, p.name(), []byte("payload"))
 	case 3:
-		b.m.Unsent(b.now, p.seq(b), core.Dropped)
+		b.m.Unsent(b.now, p.seq(b), step.Dropped)
 	case 4:
 		b.m.Abandon(b.now, p.seq(b))
 	case 5:
@@ -188,7 +189,7 @@ func (p *script) seq(b *bench) uint32 {
 	return uint32(p.below(256))
 }
 
-func (p *script) message(b *bench) (wire.Message, core.Path) {
+func (p *script) message(b *bench) (wire.Message, step.Path) {
 	msg := wire.Message{
 		Kind: uint8(1 + p.below(8)), Seq: p.seq(b), Target: p.name(), Cursor: uint32(p.below(20)),
 		Sender: wire.Sender{Name: p.name(), Epoch: uint64(p.below(3)), Incarnation: uint32(p.below(4))},
@@ -206,5 +207,5 @@ func (p *script) message(b *bench) (wire.Message, core.Path) {
 		}
 		msg.Updates = append(msg.Updates, u)
 	}
-	return msg, core.Path{Addr: addr(p.name()), Stream: p.below(4) == 0}
+	return msg, step.Path{Addr: addr(p.name()), Stream: p.below(4) == 0}
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/wire"
@@ -35,7 +36,7 @@ func TestForgottenMemberHasToRespond(t *testing.T) {
 	// without a new incarnation.
 	member := newBench(t, func(c *core.Config) { c.Name, c.Addr = "ghost", addr("ghost") })
 	member.receive("self", *ping.Msg)
-	told := about("ghost", []core.Packet{member.only(protocol.Ack)})
+	told := about("ghost", []step.Packet{member.only(protocol.Ack)})
 	if len(told) != 1 || told[0].Incarnation != 0 || told[0].State != wire.Alive {
 		t.Fatalf("it responds with %+v", told)
 	}
@@ -60,7 +61,7 @@ func TestForgottenSuspectIsConfirmed(t *testing.T) {
 	b := longRunning(t)
 	b.gossip("x", claim("ghost", 3, wire.Suspect, "x"))
 	for _, p := range of(protocol.Gossip, b.packets) {
-		for _, u := range about("ghost", []core.Packet{p}) {
+		for _, u := range about("ghost", []step.Packet{p}) {
 			if u.State == wire.Suspect && u.Incarnation == 3 && u.From == "self" && p.To == addr("x") {
 				return
 			}
@@ -78,7 +79,7 @@ func TestForgottenMembersAreLimited(t *testing.T) {
 	for i := range ghosts {
 		ghosts[i] = claim(fmt.Sprint("ghost", i), 3, wire.Suspect, "x")
 	}
-	b.receiveFrom(core.Path{Addr: "its port", Stream: true}, "x", wire.Message{Kind: protocol.Sync, Seq: 1, Updates: ghosts})
+	b.receiveFrom(step.Path{Addr: "its port", Stream: true}, "x", wire.Message{Kind: protocol.Sync, Seq: 1, Updates: ghosts})
 	if got := len(b.packets); got < 256 || got > 600 {
 		t.Errorf("%d packets", got)
 	}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/internal/sim"
 	"github.com/swim-go/swim/internal/test/testenv"
@@ -61,8 +62,8 @@ func TestNewsIsQuick(t *testing.T) {
 			for i := range changes {
 				began := s.Now()
 				subject := change(s, s.Nodes()[s.Rand().IntN(size)], i)
-				s.OnEvent = func(_ *sim.Node, e *core.Event) {
-					if e.Kind == core.Changed && e.After.Name == subject {
+				s.OnEvent = func(_ *sim.Node, e *step.Event) {
+					if e.Kind == step.Changed && e.After.Name == subject {
 						took = append(took, s.Now()-began)
 					}
 				}
@@ -92,7 +93,7 @@ func TestStormKeepsTheInterval(t *testing.T) {
 			keepChanging(s, s.Nodes(), apart)
 			s.Run(s.Now() + 3*time.Second)
 			packets := 0
-			s.OnPacket = func(_ *sim.Node, p *core.Packet) {
+			s.OnPacket = func(_ *sim.Node, p *step.Packet) {
 				if p.Msg.Kind == protocol.Gossip {
 					packets++
 				}
@@ -130,7 +131,7 @@ func (b *bench) roundsOfNews(u wire.Update) (rounds int) {
 	for end := b.now + 190*time.Millisecond; b.m.Deadline() < end; {
 		b.now = max(b.now, b.m.Deadline())
 		b.m.Tick(b.now)
-		if slices.ContainsFunc(b.m.Packets(), func(p core.Packet) bool { return p.Msg.Kind == protocol.Gossip }) {
+		if slices.ContainsFunc(b.m.Packets(), func(p step.Packet) bool { return p.Msg.Kind == protocol.Gossip }) {
 			rounds++
 		}
 	}

@@ -10,6 +10,8 @@ import (
 	"github.com/swim-go/swim/codec"
 	"github.com/swim-go/swim/disseminator"
 	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/params"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/wire"
 )
@@ -29,18 +31,18 @@ type bench struct {
 	msg     wire.Message    // scratch
 	wild    bool            // messages may contain 0xff themselves
 	private map[string]bool // if wild, the members whose last change only the users saw
-	pinged  core.Packet     // scratch for tests
+	pinged  step.Packet     // scratch for tests
 
 	// Outputs of the last input, copied.
-	packets []core.Packet
-	events  []core.Event
+	packets []step.Packet
+	events  []step.Event
 }
 
 // newBench returns a Machine at time 0 that knows only itself.
 func newBench(t testing.TB, options ...func(*core.Config)) *bench {
 	b := &bench{t: t, news: new(disseminator.Piggyback)}
 	cfg := core.Config{
-		Params: core.LAN(), Name: "self", Addr: addr("self"), Epoch: 1, Seed: 1,
+		Params: params.LAN(), Name: "self", Addr: addr("self"), Epoch: 1, Seed: 1,
 		Selector: new(inOrder), Disseminator: b.news,
 		MessageSize: b.codec.Size, UpdateSize: b.codec.UpdateSize,
 		PacketBytes: budget, Streams: true, MaxMembers: 1 << 16,
@@ -141,10 +143,10 @@ func (b *bench) answer(sender string, claims ...wire.Update) {
 // receive passes a message from sender, by packet.
 func (b *bench) receive(sender string, msg wire.Message) {
 	b.t.Helper()
-	b.receiveFrom(core.Path{Addr: addr(sender)}, sender, msg)
+	b.receiveFrom(step.Path{Addr: addr(sender)}, sender, msg)
 }
 
-func (b *bench) receiveFrom(from core.Path, sender string, msg wire.Message) {
+func (b *bench) receiveFrom(from step.Path, sender string, msg wire.Message) {
 	b.t.Helper()
 	if msg.Sender == (wire.Sender{}) {
 		msg.Sender = wire.Sender{Name: sender, Epoch: 1}
@@ -160,7 +162,7 @@ func (b *bench) receiveFrom(from core.Path, sender string, msg wire.Message) {
 
 // receiveBytes decodes a message, passes it and overwrites the bytes. It
 // returns false if they are invalid.
-func (b *bench) receiveBytes(from core.Path, data []byte) bool {
+func (b *bench) receiveBytes(from step.Path, data []byte) bool {
 	if b.codec.Decode(&b.msg, data) != nil {
 		return false
 	}
@@ -232,7 +234,7 @@ func (b *bench) inspect(texts ...string) {
 // sent is a packet with its time.
 type sent struct {
 	at time.Duration
-	core.Packet
+	step.Packet
 }
 
 // until advances the time and returns the packets sent meanwhile.
@@ -290,7 +292,7 @@ func (b *bench) nackSuspects(relay string, all []sent) {
 	for _, p := range of(protocol.PingReq, plain(all)) {
 		if p.Msg.Target != relay && b.state(p.Msg.Target) == wire.Suspect {
 			nack := wire.Message{Kind: protocol.Nack, Seq: p.Msg.Seq, Target: p.Msg.Target}
-			b.receiveFrom(core.Path{Addr: addr(relay), Identity: relay}, relay, nack)
+			b.receiveFrom(step.Path{Addr: addr(relay), Identity: relay}, relay, nack)
 		}
 	}
 }
@@ -312,7 +314,7 @@ func (b *bench) next(kind uint8) sent {
 
 // only returns the packet of that kind after the last input, and fails unless
 // there is exactly one.
-func (b *bench) only(kind uint8) core.Packet {
+func (b *bench) only(kind uint8) step.Packet {
 	b.t.Helper()
 	found := of(kind, b.packets)
 	if len(found) != 1 {
@@ -322,7 +324,7 @@ func (b *bench) only(kind uint8) core.Packet {
 }
 
 // of returns the packets of a kind.
-func of(kind uint8, packets []core.Packet) (found []core.Packet) {
+func of(kind uint8, packets []step.Packet) (found []step.Packet) {
 	for _, p := range packets {
 		if p.Msg.Kind == kind {
 			found = append(found, p)
@@ -331,14 +333,14 @@ func of(kind uint8, packets []core.Packet) (found []core.Packet) {
 	return found
 }
 
-func plain(all []sent) (packets []core.Packet) {
+func plain(all []sent) (packets []step.Packet) {
 	for _, s := range all {
 		packets = append(packets, s.Packet)
 	}
 	return packets
 }
 
-func describe(packets []core.Packet) (text []string) {
+func describe(packets []step.Packet) (text []string) {
 	for _, p := range packets {
 		text = append(text, protocol.KindName(p.Msg.Kind)+" to "+p.To)
 	}
@@ -374,7 +376,7 @@ func (b *bench) wantRow(name string, s wire.State, incarnation uint32) {
 }
 
 // ack responds to a ping as its target.
-func (b *bench) ack(p core.Packet) {
+func (b *bench) ack(p step.Packet) {
 	b.t.Helper()
 	b.receive(p.Msg.Target, wire.Message{Kind: protocol.Ack, Seq: p.Msg.Seq, Target: p.Msg.Target})
 }
@@ -393,7 +395,7 @@ func (b *bench) suspectByProbe() string {
 }
 
 // about returns the updates about a member in the packets.
-func about(name string, packets []core.Packet) (claims []wire.Update) {
+func about(name string, packets []step.Packet) (claims []wire.Update) {
 	for _, p := range packets {
 		for _, u := range p.Msg.Updates {
 			if u.Name == name {

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/internal/sim"
 	"github.com/swim-go/swim/wire"
@@ -49,8 +49,8 @@ func TestHalfDeafMemberMakesNoStorm(t *testing.T) {
 	traffic := func(deaf bool) (packets uint64, worst int) {
 		s := sim.New(3)
 		failures := 0
-		s.OnEvent = func(x *sim.Node, e *core.Event) {
-			if e.Kind == core.Changed && e.After.State == wire.Failed && e.After.Name != "n7" && x.Name != "n7" {
+		s.OnEvent = func(x *sim.Node, e *step.Event) {
+			if e.Kind == step.Changed && e.After.State == wire.Failed && e.After.Name != "n7" && x.Name != "n7" {
 				failures++
 			}
 		}
@@ -99,7 +99,7 @@ func TestCorrectionsDoNotAnswerEachOther(t *testing.T) {
 				rival := pair[1].M.Local()
 				rival.Epoch, rival.Addr = rival.Epoch+1, "10.9.9.9:1"
 				msg := wire.Message{Kind: protocol.Gossip, Sender: wire.Sender{Name: "z"}, Updates: []wire.Update{{Member: rival}}}
-				s.Inject(pair[0], core.Path{Addr: "10.9.9.9:1"}, &msg)
+				s.Inject(pair[0], step.Path{Addr: "10.9.9.9:1"}, &msg)
 			}
 		},
 		"each suspects the other": func(s *sim.Sim, a, b *sim.Node) {
@@ -107,7 +107,7 @@ func TestCorrectionsDoNotAnswerEachOther(t *testing.T) {
 				accused := pair[1].M.Local()
 				accused.State = wire.Suspect
 				msg := wire.Message{Kind: protocol.Gossip, Sender: wire.Sender{Name: "z"}, Updates: []wire.Update{{Member: accused, From: "z"}}}
-				s.Inject(pair[0], core.Path{Addr: "10.9.9.9:1"}, &msg)
+				s.Inject(pair[0], step.Path{Addr: "10.9.9.9:1"}, &msg)
 			}
 		},
 	} {
@@ -120,7 +120,7 @@ func TestCorrectionsDoNotAnswerEachOther(t *testing.T) {
 			from, to := s.Node(pair[0]), s.Node(pair[1])
 			self := from.M.Local()
 			msg := wire.Message{Kind: protocol.Gossip, Sender: wire.Sender{Name: self.Name, Epoch: self.Epoch, Incarnation: self.Incarnation}}
-			s.Inject(to, core.Path{Addr: from.Addr}, &msg)
+			s.Inject(to, step.Path{Addr: from.Addr}, &msg)
 		}
 		// Each round takes a millisecond, so a second would have 1,000
 		// rounds, each with twice as many packets as the one before.
@@ -143,7 +143,7 @@ func TestSyncsConfirmNothing(t *testing.T) {
 		s.Params.SuspicionMult = 10
 		s.Params.SyncInterval = every
 		var at time.Duration
-		s.OnEvent = func(_ *sim.Node, e *core.Event) {
+		s.OnEvent = func(_ *sim.Node, e *step.Event) {
 			if e.After.State == wire.Failed && at == 0 {
 				at = s.Now()
 			}
@@ -154,7 +154,7 @@ func TestSyncsConfirmNothing(t *testing.T) {
 		u.State = wire.Suspect
 		s.Crash(s.Node("n3"))
 		msg := wire.Message{Kind: protocol.Gossip, Sender: wire.Sender{Name: "n1", Epoch: s.Node("n1").M.Local().Epoch}, Updates: []wire.Update{u}}
-		s.Inject(s.Node("n0"), core.Path{Addr: s.Node("n1").Addr}, &msg)
+		s.Inject(s.Node("n0"), step.Path{Addr: s.Node("n1").Addr}, &msg)
 		s.RunUntil(began+40*time.Second, func() bool { return at > 0 })
 		if at > 0 {
 			t.Errorf("with a sync each %v one suspicion becomes a failure after %v", every, at-began)
@@ -190,7 +190,7 @@ func TestTombstonesEnd(t *testing.T) {
 	died := s.Now()
 	s.Run(died + 15*time.Second)
 	msg := wire.Message{Kind: protocol.Gossip, Sender: wire.Sender{Name: "z"}, Updates: []wire.Update{{Member: alive}}}
-	s.Inject(s.Node("n0"), core.Path{Addr: "10.9.9.9:1"}, &msg)
+	s.Inject(s.Node("n0"), step.Path{Addr: "10.9.9.9:1"}, &msg)
 	if m, _ := s.Node("n0").M.Member("n5"); m.State != wire.Failed || knows() != 11 {
 		t.Errorf("after 15 s n0 believes %+v, and %d know of it", m, knows())
 	}
@@ -211,7 +211,7 @@ func TestTombstonesEnd(t *testing.T) {
 	}
 	// A late live update is refused.
 	msg.Updates[0].State, msg.Updates[0].Age = wire.Failed, 21
-	s.Inject(s.Node("n0"), core.Path{Addr: "10.9.9.9:1"}, &msg)
+	s.Inject(s.Node("n0"), step.Path{Addr: "10.9.9.9:1"}, &msg)
 	if knows() > 0 {
 		t.Error("the news of a death long ago is news")
 	}

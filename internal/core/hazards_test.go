@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/wire"
 )
@@ -172,7 +173,7 @@ func TestFailureInListOnlySuspects(t *testing.T) {
 	for _, kind := range []uint8{protocol.Sync, protocol.SyncReply} {
 		b := newBench(t)
 		b.meet("b", "c")
-		b.receiveFrom(core.Path{Addr: addr("c"), Stream: true}, "c", wire.Message{Kind: kind, Seq: 1, Updates: []wire.Update{
+		b.receiveFrom(step.Path{Addr: addr("c"), Stream: true}, "c", wire.Message{Kind: kind, Seq: 1, Updates: []wire.Update{
 			claim("b", 0, wire.Failed, "c"), claim("d", 0, wire.Failed, "c"),
 		}})
 		b.want("b", wire.Alive, 0)

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/internal/sim"
 	"github.com/swim-go/swim/internal/test/testenv"
@@ -16,7 +17,7 @@ import (
 func TestHearsayAfterTable(t *testing.T) {
 	b := newBench(t, noProbes, func(c *core.Config) { c.Identified = true })
 	hear := func(sender string, msg wire.Message) {
-		b.receiveFrom(core.Path{Addr: addr(sender), Identity: sender}, sender, msg)
+		b.receiveFrom(step.Path{Addr: addr(sender), Identity: sender}, sender, msg)
 	}
 	for _, name := range []string{"b", "c", "d"} {
 		hear(name, wire.Message{Kind: protocol.Gossip, Updates: []wire.Update{claim(name, 0, wire.Alive, "")}})
@@ -55,7 +56,7 @@ func TestJoinerDuringHearsay(t *testing.T) {
 func TestHearsayLeavesTheLastCallItsTime(t *testing.T) {
 	b := newBench(t, noProbes, func(c *core.Config) { c.Identified = true })
 	hear := func(sender string, msg wire.Message) {
-		b.receiveFrom(core.Path{Addr: addr(sender), Identity: sender}, sender, msg)
+		b.receiveFrom(step.Path{Addr: addr(sender), Identity: sender}, sender, msg)
 	}
 	for _, name := range []string{"b", "c", "d", "e"} {
 		hear(name, wire.Message{Kind: protocol.Gossip, Updates: []wire.Update{claim(name, 0, wire.Alive, "")}})
@@ -85,7 +86,7 @@ func TestHearsayLeavesTheLastCallItsTime(t *testing.T) {
 func TestHearsayDepartureInSolitude(t *testing.T) {
 	b := newBench(t, func(c *core.Config) { c.Identified, c.SuspicionMult = true, 100 })
 	tell := func(by string, u wire.Update) {
-		b.receiveFrom(core.Path{Addr: addr(by), Identity: by}, by, wire.Message{Kind: protocol.Gossip, Updates: []wire.Update{u}})
+		b.receiveFrom(step.Path{Addr: addr(by), Identity: by}, by, wire.Message{Kind: protocol.Gossip, Updates: []wire.Update{u}})
 	}
 	tell("b", claim("b", 0, wire.Alive, ""))
 	tell("c", claim("c", 0, wire.Alive, ""))

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/sim"
 	"github.com/swim-go/swim/wire"
 )
@@ -16,11 +16,11 @@ func TestIsolatedNodeSaysSoAndBuriesNobody(t *testing.T) {
 	s := sim.New(1)
 	var told []string
 	buried := map[string]int{}
-	s.OnEvent = func(n *sim.Node, e *core.Event) {
+	s.OnEvent = func(n *sim.Node, e *step.Event) {
 		switch e.Kind {
-		case core.Isolated, core.Reconnected:
-			told = append(told, fmt.Sprintf("%s %d of %d", n.Name, e.Kind-core.Isolated, e.Count))
-		case core.Changed:
+		case step.Isolated, step.Reconnected:
+			told = append(told, fmt.Sprintf("%s %d of %d", n.Name, e.Kind-step.Isolated, e.Count))
+		case step.Changed:
 			if e.After.State == wire.Failed && !e.Private {
 				buried[n.Name]++
 			}

@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/wire"
 )
@@ -25,7 +25,7 @@ func TestRejoinDoesNotEndProbation(t *testing.T) {
 		t.Error("it ends probation")
 	}
 	b.receive("d", wire.Message{Kind: protocol.SyncReply, Seq: id})
-	if len(b.events) != 1 || b.events[0].Kind != core.Synced || b.events[0].Seq != id || b.events[0].By != "d" {
+	if len(b.events) != 1 || b.events[0].Kind != step.Synced || b.events[0].Seq != id || b.events[0].By != "d" {
 		t.Errorf("%+v", b.events)
 	}
 	if !b.m.OnProbation() {
@@ -45,7 +45,7 @@ func TestRejoinIsBounded(t *testing.T) {
 		b.m.Rejoin(b.now, addr("silent"))
 		b.collect()
 		for _, e := range b.events {
-			if e.Kind == core.Unanswered {
+			if e.Kind == step.Unanswered {
 				unanswered++
 			}
 		}

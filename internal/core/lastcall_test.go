@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/internal/sim"
 	"github.com/swim-go/swim/wire"
@@ -183,7 +184,7 @@ func TestOneConfirmationIsEnough(t *testing.T) {
 		for _, a := range accusers {
 			b.gossip("g", claim("b", 3, wire.Suspect, string(a)))
 		}
-		b.receiveFrom(core.Path{Addr: "a stream", Stream: true}, "h", wire.Message{
+		b.receiveFrom(step.Path{Addr: "a stream", Stream: true}, "h", wire.Message{
 			Kind: protocol.Sync, Seq: 1, Updates: []wire.Update{claim("b", 3, wire.Failed, "h")},
 		})
 		told := map[string]bool{}
@@ -234,7 +235,7 @@ func TestRefutationWithinARoundTrip(t *testing.T) {
 		s := sim.New(1)
 		var at time.Duration
 		var accuser string
-		s.OnEvent = func(n *sim.Node, e *core.Event) {
+		s.OnEvent = func(n *sim.Node, e *step.Event) {
 			switch {
 			case e.Reason == protocol.ProbeFailed && e.After.Name == "n5" && at == 0:
 				at, accuser = s.Now(), n.Name

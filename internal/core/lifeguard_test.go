@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/params"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/wire"
 )
@@ -46,7 +48,7 @@ func TestLifeguardNoNackAfterTheAck(t *testing.T) {
 // A nack is useful only before the probe ends. If the timeout is most of the
 // period, as in WAN, 80 % of it would be too late.
 func TestLifeguardNackComesBeforeTheVerdict(t *testing.T) {
-	for name, params := range map[string]core.Params{"LAN": core.LAN(), "WAN": core.WAN()} {
+	for name, params := range map[string]params.Params{"LAN": params.LAN(), "WAN": params.WAN()} {
 		b := newBench(t, func(c *core.Config) { c.Params = params; c.SyncInterval = 0 })
 		b.meet("b", "c")
 		b.receive("c", wire.Message{Kind: protocol.PingReq, Seq: 9, Target: "b"})
@@ -192,7 +194,7 @@ func TestLifeguardLateConfirmationFiresAtOnce(t *testing.T) {
 func TestLifeguardIndependent(t *testing.T) {
 	sync := func(u wire.Update) func(b *bench) {
 		return func(b *bench) {
-			b.receiveFrom(core.Path{Addr: addr("g"), Stream: true}, "g", wire.Message{Kind: protocol.Sync, Seq: 1, Updates: []wire.Update{u}})
+			b.receiveFrom(step.Path{Addr: addr("g"), Stream: true}, "g", wire.Message{Kind: protocol.Sync, Seq: 1, Updates: []wire.Update{u}})
 		}
 	}
 	for what, do := range map[string]func(b *bench){
@@ -264,7 +266,7 @@ func TestLifeguardBuddy(t *testing.T) {
 	b.meet("b", "c")
 	b.gossip("c", claim("b", 3, wire.Suspect, "c"))
 	b.news.Forget("b")
-	var pings []core.Packet
+	var pings []step.Packet
 	pings = append(pings, b.next(protocol.Ping).Packet)
 	pings = append(pings, of(protocol.Ping, plain(b.until(b.now+500*time.Millisecond)))...)
 	b.receive("c", wire.Message{Kind: protocol.PingReq, Seq: 1, Target: "b"})

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/wire"
 )
@@ -67,7 +68,7 @@ func TestJoinsAreBounded(t *testing.T) {
 	}
 	id := b.m.Join(b.now, addr("seed"))
 	b.collect()
-	if e := b.ended(); len(e) != 1 || e[0].Kind != core.Unanswered || e[0].Seq != id || len(b.packets) > 0 || len(ids) != 64 || ids[id] {
+	if e := b.ended(); len(e) != 1 || e[0].Kind != step.Unanswered || e[0].Seq != id || len(b.packets) > 0 || len(ids) != 64 || ids[id] {
 		t.Errorf("one more: %+v %v", e, describe(b.packets))
 	}
 	if b.m.Stats().JoinsShed != 1 {
@@ -101,21 +102,21 @@ func TestInvalidClaims(t *testing.T) {
 // Invalid messages, and valid ones on the wrong path, change nothing and get no
 // response.
 func TestRefusedMessages(t *testing.T) {
-	stream := core.Path{Addr: addr("b"), Stream: true}
-	packet := core.Path{Addr: addr("b")}
+	stream := step.Path{Addr: addr("b"), Stream: true}
+	packet := step.Path{Addr: addr("b")}
 	x := []wire.Update{claim("x", 0, wire.Alive, "")}
 	for what, test := range map[string]struct {
-		from  core.Path
+		from  step.Path
 		msg   wire.Message
-		count func(core.Stats) uint64
+		count func(step.Stats) uint64
 	}{
-		"no kind":                {packet, wire.Message{Kind: 0}, func(s core.Stats) uint64 { return s.MessagesInvalid }},
-		"another kind":           {packet, wire.Message{Kind: 200}, func(s core.Stats) uint64 { return s.MessagesInvalid }},
-		"no sender":              {packet, wire.Message{Kind: protocol.Gossip, Sender: wire.Sender{Epoch: 1}}, func(s core.Stats) uint64 { return s.MessagesInvalid }},
-		"no target":              {packet, wire.Message{Kind: protocol.Ping}, func(s core.Stats) uint64 { return s.MessagesInvalid }},
-		"our own":                {packet, wire.Message{Kind: protocol.Gossip, Sender: wire.Sender{Name: "self", Epoch: 1}}, func(s core.Stats) uint64 { return s.MessagesReflected }},
-		"gossip over a stream":   {stream, wire.Message{Kind: protocol.Gossip}, func(s core.Stats) uint64 { return s.MessagesRefused }},
-		"a ping-req by a stream": {stream, wire.Message{Kind: protocol.PingReq, Target: "c"}, func(s core.Stats) uint64 { return s.MessagesRefused }},
+		"no kind":                {packet, wire.Message{Kind: 0}, func(s step.Stats) uint64 { return s.MessagesInvalid }},
+		"another kind":           {packet, wire.Message{Kind: 200}, func(s step.Stats) uint64 { return s.MessagesInvalid }},
+		"no sender":              {packet, wire.Message{Kind: protocol.Gossip, Sender: wire.Sender{Epoch: 1}}, func(s step.Stats) uint64 { return s.MessagesInvalid }},
+		"no target":              {packet, wire.Message{Kind: protocol.Ping}, func(s step.Stats) uint64 { return s.MessagesInvalid }},
+		"our own":                {packet, wire.Message{Kind: protocol.Gossip, Sender: wire.Sender{Name: "self", Epoch: 1}}, func(s step.Stats) uint64 { return s.MessagesReflected }},
+		"gossip over a stream":   {stream, wire.Message{Kind: protocol.Gossip}, func(s step.Stats) uint64 { return s.MessagesRefused }},
+		"a ping-req by a stream": {stream, wire.Message{Kind: protocol.PingReq, Target: "c"}, func(s step.Stats) uint64 { return s.MessagesRefused }},
 	} {
 		b := newBench(t)
 		b.meet("b")
@@ -132,7 +133,7 @@ func TestRivalsAddressIsChecked(t *testing.T) {
 	b := newBench(t)
 	u := claim("self", 0, wire.Alive, "")
 	u.Epoch, u.Addr = 9, strings.Repeat("a", 1<<16)
-	b.receiveFrom(core.Path{Addr: "a stream", Stream: true}, "", wire.Message{
+	b.receiveFrom(step.Path{Addr: "a stream", Stream: true}, "", wire.Message{
 		Kind: protocol.Sync, Seq: 1, Sender: wire.Sender{Name: "self", Epoch: 9}, Updates: []wire.Update{u},
 	})
 	for _, e := range b.events {
@@ -180,7 +181,7 @@ func TestOutputsDoNotKeepTheirRoom(t *testing.T) {
 	for i := range 5000 {
 		table = append(table, claim(fmt.Sprint("m", i), 0, wire.Alive, ""))
 	}
-	b.receiveFrom(core.Path{Addr: "a stream", Stream: true}, "x", wire.Message{Kind: protocol.Sync, Seq: 1, Updates: table})
+	b.receiveFrom(step.Path{Addr: "a stream", Stream: true}, "x", wire.Message{Kind: protocol.Sync, Seq: 1, Updates: table})
 	if len(b.m.Events()) != 5000 {
 		t.Fatalf("%d events", len(b.m.Events()))
 	}
@@ -200,12 +201,12 @@ func TestUnsentProbeAccusesNobody(t *testing.T) {
 		b := newBench(t)
 		b.meet("b", "c", "d")
 		ping := b.next(protocol.Ping)
-		b.m.Unsent(b.now, ping.Msg.Seq, core.Dropped)
+		b.m.Unsent(b.now, ping.Msg.Seq, step.Dropped)
 		b.next(protocol.PingReq) // two relays and a stream
 		for range lost - 1 {
-			b.m.Unsent(b.now, ping.Msg.Seq, core.Dropped)
+			b.m.Unsent(b.now, ping.Msg.Seq, step.Dropped)
 		}
-		b.m.Unsent(b.now, ping.Msg.Seq+1, core.Dropped) // of another request
+		b.m.Unsent(b.now, ping.Msg.Seq+1, step.Dropped) // of another request
 		b.until(ping.at + time.Second)
 		if accused := b.state("b") == wire.Suspect; accused != (lost < 4) || b.m.Health() == 0 {
 			t.Errorf("%s unsent: accused %v, health %d, %+v", what, accused, b.m.Health(), b.m.Stats())
@@ -243,8 +244,8 @@ func TestUserMessages(t *testing.T) {
 	msg := wire.Message{
 		Kind: protocol.User, Sender: wire.Sender{Name: "b", Epoch: 1}, Target: "self", Digest: 1, Payload: []byte("hello"),
 	}
-	b.m.Receive(b.now, core.Path{Addr: addr("b")}, &msg)
-	if e := b.m.Events(); len(e) != 1 || e[0].Kind != core.Delivered || e[0].By != "b" || string(e[0].Payload) != "hello" {
+	b.m.Receive(b.now, step.Path{Addr: addr("b")}, &msg)
+	if e := b.m.Events(); len(e) != 1 || e[0].Kind != step.Delivered || e[0].By != "b" || string(e[0].Payload) != "hello" {
 		t.Errorf("%+v", e)
 	}
 }

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/internal/sim"
 )
@@ -27,11 +27,11 @@ func TestDeadStayDeadForLoneSurvivor(t *testing.T) {
 					if !survivor.M.Isolated() {
 						t.Fatal("the survivor is not isolated")
 					}
-					s.OnEvent = func(n *sim.Node, e *core.Event) {
-						if n == survivor && e.Kind == core.Changed && protocol.Live(e.After.State) && e.After.Name != comes {
+					s.OnEvent = func(n *sim.Node, e *step.Event) {
+						if n == survivor && e.Kind == step.Changed && protocol.Live(e.After.State) && e.After.Name != comes {
 							t.Errorf("%v: %s is %v again, after %v", s.Now(), e.After.Name, e.After.State, e.Before.State)
 						}
-						if n == survivor && e.Kind == core.Changed && e.After.Name == comes && (!protocol.Live(e.After.State) || e.Before.State == e.After.State) {
+						if n == survivor && e.Kind == step.Changed && e.After.Name == comes && (!protocol.Live(e.After.State) || e.Before.State == e.After.State) {
 							t.Errorf("%v: %s changes from %v to %v", s.Now(), comes, e.Before.State, e.After.State)
 						}
 					}

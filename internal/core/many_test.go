@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/wire"
@@ -32,17 +32,17 @@ func TestListFromAcrossACutSuspectsNoMember(t *testing.T) {
 		list = append(list, claim(name, 0, wire.Failed, ""))
 	}
 	for range 2 {
-		b.receiveFrom(core.Path{Addr: addr("far"), Stream: true}, "far", wire.Message{Kind: protocol.SyncReply, Seq: 1, Updates: list})
+		b.receiveFrom(step.Path{Addr: addr("far"), Stream: true}, "far", wire.Message{Kind: protocol.SyncReply, Seq: 1, Updates: list})
 		pings := of(protocol.Ping, b.packets)
 		if n := b.suspects(names); n > 0 || len(pings) > 2*64 {
 			t.Fatalf("%d suspects and %d pings at once", n, len(pings))
 		}
-		if len(asked) == 0 && !slices.ContainsFunc(pings, func(p core.Packet) bool { return slices.Contains(names[66:], p.Msg.Target) }) {
+		if len(asked) == 0 && !slices.ContainsFunc(pings, func(p step.Packet) bool { return slices.Contains(names[66:], p.Msg.Target) }) {
 			t.Error("it asks the first members of the list, as all other nodes would")
 		}
 		for _, p := range pings {
 			name := p.Msg.Target
-			if len(about(name, []core.Packet{p})) == 0 {
+			if len(about(name, []step.Packet{p})) == 0 {
 				t.Errorf("%s is not told what it has to refute", name)
 			}
 			asked[name] = true
@@ -90,7 +90,7 @@ func TestRelayConfirmsToTheFirstAccuser(t *testing.T) {
 	var told []string
 	atOnce := b.packets
 	for _, p := range append(atOnce, plain(b.until(time.Second))...) {
-		for _, u := range about("x", []core.Packet{p}) {
+		for _, u := range about("x", []step.Packet{p}) {
 			if u.From == "self" {
 				told = append(told, p.To)
 			}
@@ -112,7 +112,7 @@ func TestGossipLeavesOutManySuspects(t *testing.T) {
 			b.gossip("m11", u)
 		}
 		sent := of(protocol.Gossip, plain(b.until(time.Second)))
-		if got := slices.ContainsFunc(sent, func(p core.Packet) bool { return p.To == addr("m0") }); got != want {
+		if got := slices.ContainsFunc(sent, func(p step.Packet) bool { return p.To == addr("m0") }); got != want {
 			t.Errorf("cause %v: a suspect gets gossip: %v", cause, got)
 		}
 	}
@@ -142,7 +142,7 @@ func TestLastCallIsEarlyInALargeCluster(t *testing.T) {
 	b.gossip("m1", claim("m0", 0, wire.Suspect, "m1"))
 	const least = 2330 * time.Millisecond // 200 ms·(log2 101 + 5)
 	asks := func(end time.Duration) bool {
-		return slices.ContainsFunc(of(protocol.PingReq, plain(b.until(end))), func(p core.Packet) bool { return p.Msg.Target == "m0" })
+		return slices.ContainsFunc(of(protocol.PingReq, plain(b.until(end))), func(p step.Packet) bool { return p.Msg.Target == "m0" })
 	}
 	if early, soon := asks(least), asks(2*least); early || !soon {
 		t.Errorf("it asks within the minimum timeout: %v; within twice that: %v", early, soon)

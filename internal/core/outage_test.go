@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/sim"
 	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/wire"
@@ -26,7 +26,7 @@ func TestManyFailAtOnce(t *testing.T) {
 			for _, n := range s.Nodes()[:test.live] {
 				healthy[n.Name] = true
 			}
-			s.OnEvent = func(n *sim.Node, e *core.Event) {
+			s.OnEvent = func(n *sim.Node, e *step.Event) {
 				if e.After.State == wire.Failed && healthy[e.After.Name] {
 					t.Errorf("%d of %d live, seed %d: %s declared %s failed", test.live, test.size, seed, n.Name, e.After.Name)
 				}

@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/params"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/internal/sim"
 	"github.com/swim-go/swim/wire"
@@ -23,7 +25,7 @@ func TestRefusalNeedsManyLostPings(t *testing.T) {
 				switch p := out[0]; {
 				case p.Msg.Kind != protocol.Ping:
 				case p.Stream:
-					b.m.Unsent(b.now, p.Msg.Seq, core.PortClosed)
+					b.m.Unsent(b.now, p.Msg.Seq, step.PortClosed)
 					b.collect()
 					out = append(out, b.packets...)
 				case pings < lost:
@@ -71,8 +73,8 @@ func TestPairDropsSilentMember(t *testing.T) {
 		"stopped":         {nil, (*sim.Sim).Freeze, 5400 * ms, 6500 * ms, protocol.Paused},
 		"without streams": {func(s *sim.Sim) { s.Net.Streams = false }, (*sim.Sim).Freeze, 5400 * ms, 6500 * ms, protocol.Expired},
 		"long grace":      {func(s *sim.Sim) { s.Params.PauseGrace = 20 * time.Second }, (*sim.Sim).Freeze, 20400 * ms, 21500 * ms, protocol.Paused},
-		"fast, stopped":   {func(s *sim.Sim) { s.Params = core.Fast() }, (*sim.Sim).Freeze, 5050 * ms, 5300 * ms, protocol.Paused},
-		"fast, vanished":  {func(s *sim.Sim) { s.Params = core.Fast() }, (*sim.Sim).Vanish, 1050 * ms, 1300 * ms, protocol.Expired},
+		"fast, stopped":   {func(s *sim.Sim) { s.Params = params.Fast() }, (*sim.Sim).Freeze, 5050 * ms, 5300 * ms, protocol.Paused},
+		"fast, vanished":  {func(s *sim.Sim) { s.Params = params.Fast() }, (*sim.Sim).Vanish, 1050 * ms, 1300 * ms, protocol.Expired},
 	} {
 		for phase := range 10 {
 			s := sim.New(1)
@@ -82,8 +84,8 @@ func TestPairDropsSilentMember(t *testing.T) {
 			clusterOf(t, s, 2)
 			s.Run(s.Now() + 10*time.Second + time.Duration(phase)*103*ms)
 			began, took, reason := s.Now(), time.Duration(0), protocol.Reason(0)
-			s.OnEvent = func(n *sim.Node, e *core.Event) {
-				if n.Name == "n0" && e.Kind == core.Changed && e.After.State == wire.Failed {
+			s.OnEvent = func(n *sim.Node, e *step.Event) {
+				if n.Name == "n0" && e.Kind == step.Changed && e.After.State == wire.Failed {
 					took, reason = s.Now()-began, e.Reason
 				}
 			}
@@ -100,8 +102,8 @@ func TestPairDropsSilentMember(t *testing.T) {
 func TestLossyPairStaysTogether(t *testing.T) {
 	s := sim.New(1)
 	clusterOf(t, s, 2)
-	s.OnEvent = func(n *sim.Node, e *core.Event) {
-		if e.Kind == core.Changed && e.After.State == wire.Failed {
+	s.OnEvent = func(n *sim.Node, e *step.Event) {
+		if e.Kind == step.Changed && e.After.State == wire.Failed {
 			t.Errorf("at %v %s reports %s as failed", s.Now(), n.Name, e.After.Name)
 		}
 	}
@@ -160,7 +162,7 @@ func TestAckOfRestartedPeerEndsTheWait(t *testing.T) {
 
 // A process that wakes may close an old stream a moment before it answers.
 func TestClosedStreamLeavesTimeToAnswer(t *testing.T) {
-	b := newBench(t, func(c *core.Config) { c.Params = core.Fast() })
+	b := newBench(t, func(c *core.Config) { c.Params = params.Fast() })
 	b.meet("b")
 	var open []uint32
 	for b.now < 4*time.Second {
@@ -172,7 +174,7 @@ func TestClosedStreamLeavesTimeToAnswer(t *testing.T) {
 		}
 	}
 	for _, seq := range open {
-		b.m.Unsent(b.now, seq, core.Dropped)
+		b.m.Unsent(b.now, seq, step.Dropped)
 	}
 	if b.until(b.now + 100*time.Millisecond); b.state("b") == wire.Failed {
 		t.Error("b has failed as soon as its stream was closed")

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/internal/sim"
 	"github.com/swim-go/swim/internal/test/testenv"
@@ -20,7 +21,7 @@ func TestPaper42FailedProbeSuspects(t *testing.T) {
 	b.meet("b", "c", "d")
 	name := b.suspectByProbe()
 	b.want(name, wire.Suspect, 0)
-	if len(b.events) != 1 || b.events[0].Kind != core.Changed || b.events[0].Reason != protocol.ProbeFailed || b.events[0].By != "self" {
+	if len(b.events) != 1 || b.events[0].Kind != step.Changed || b.events[0].Reason != protocol.ProbeFailed || b.events[0].By != "self" {
 		t.Errorf("events %+v", b.events)
 	}
 	claims := about(name, b.packets)
@@ -99,10 +100,10 @@ func TestPaper42Refutation(t *testing.T) {
 			b.meet("b", "c", "d")
 			b.gossip("c", claim("self", accused, state, "d"))
 			b.want("self", wire.Alive, accused+1)
-			if state == wire.Failed && len(b.events) > 0 && b.events[0].Kind == core.DeclaredFailed {
+			if state == wire.Failed && len(b.events) > 0 && b.events[0].Kind == step.DeclaredFailed {
 				b.events = b.events[1:] // it is told of the verdict too
 			}
-			if len(b.events) != 1 || b.events[0].Kind != core.LocalChanged || b.events[0].Reason != protocol.Refuted || b.events[0].After.Incarnation != accused+1 {
+			if len(b.events) != 1 || b.events[0].Kind != step.LocalChanged || b.events[0].Reason != protocol.Refuted || b.events[0].After.Incarnation != accused+1 {
 				t.Errorf("the accused tells its owner %+v, want its new incarnation", b.events)
 			}
 			claims := about("self", plain(b.until(time.Second)))
@@ -168,7 +169,7 @@ func TestPaper43RoundRobinBound(t *testing.T) {
 		if gap, probes := longestGap(seed, nil); gap > 0 || probes < 400 {
 			t.Errorf("seed %d: after %d probes somebody waits for %d too long", seed, probes, gap)
 		}
-		if gap, _ := longestGap(seed, func() core.Selector { return new(selector.Random) }); gap <= 0 {
+		if gap, _ := longestGap(seed, func() step.Selector { return new(selector.Random) }); gap <= 0 {
 			t.Errorf("seed %d: random probes keep the bound too, so this shows nothing", seed)
 		}
 	}
@@ -177,14 +178,14 @@ func TestPaper43RoundRobinBound(t *testing.T) {
 // longestGap runs a changing cluster. It returns the number of periods by which
 // the longest time without a probe by n0 exceeds 2n-1, and the number of
 // probes. n is the maximum number of n0's peers meanwhile.
-func longestGap(seed uint64, newSelector func() core.Selector) (excess, probes int) {
+func longestGap(seed uint64, newSelector func() step.Selector) (excess, probes int) {
 	s := sim.New(seed)
 	s.NewSelector = newSelector
 	s.Configure = func(_ *sim.Node, c *core.Config) { c.Neighbours = false }
 	type wait struct{ since, peers int }
 	waits := map[string]*wait{}
-	s.OnEvent = func(n *sim.Node, e *core.Event) {
-		if n.Name != "n0" || e.Kind != core.Changed {
+	s.OnEvent = func(n *sim.Node, e *step.Event) {
+		if n.Name != "n0" || e.Kind != step.Changed {
 			return
 		}
 		switch {

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/wire"
@@ -115,7 +116,7 @@ func TestPaper31WhoseAckCounts(t *testing.T) {
 }
 
 func ackByStream(b *bench, seq uint32) {
-	b.receiveFrom(core.Path{Addr: addr("b"), Stream: true}, "b", wire.Message{Kind: protocol.Ack, Seq: seq, Target: "b"})
+	b.receiveFrom(step.Path{Addr: addr("b"), Stream: true}, "b", wire.Message{Kind: protocol.Ack, Seq: seq, Target: "b"})
 }
 
 // SWIM 3.1: the suspicion comes at the end of the period, not at the timeout of
@@ -163,9 +164,9 @@ func TestPaper31Relay(t *testing.T) {
 func TestPaper41PiggybackOnEverything(t *testing.T) {
 	b := newBench(t, func(c *core.Config) { c.GossipInterval = 0 })
 	b.meet("b", "c", "d")
-	carries := func(p core.Packet) {
+	carries := func(p step.Packet) {
 		t.Helper()
-		if len(about("x", []core.Packet{p})) != 1 {
+		if len(about("x", []step.Packet{p})) != 1 {
 			t.Errorf("%v to %s carries %+v, and not x", protocol.KindName(p.Msg.Kind), p.To, p.Msg.Updates)
 		}
 	}

@@ -4,7 +4,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/params"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/wire"
 )
@@ -23,8 +24,8 @@ func TestPingIsAnsweredByTheMemberItself(t *testing.T) {
 	b.now += 5 * time.Millisecond
 	ack := wire.Message{Kind: protocol.Ack, Seq: seq, Target: "b"}
 	b.receive("c", ack)
-	b.receiveFrom(core.Path{Addr: "a stream", Stream: true}, "b", ack)
-	if b.count(core.Acknowledged) != 0 {
+	b.receiveFrom(step.Path{Addr: "a stream", Stream: true}, "b", ack)
+	if b.count(step.Acknowledged) != 0 {
 		t.Error("another member, or a stream, has answered")
 	}
 	b.receive("b", ack)
@@ -45,16 +46,16 @@ func TestPingsAreBounded(t *testing.T) {
 	b := newBench(t)
 	b.meet("b")
 	var seqs []uint32
-	for range core.MaxPings + 1 {
+	for range params.MaxPings + 1 {
 		seq, _ := b.m.Ping(b.now, "b")
 		seqs = append(seqs, seq)
 	}
 	answered := 0
 	for _, seq := range seqs {
 		b.receive("b", wire.Message{Kind: protocol.Ack, Seq: seq, Target: "b"})
-		answered += b.count(core.Acknowledged)
+		answered += b.count(step.Acknowledged)
 	}
-	if answered != core.MaxPings || b.m.Stats().MessagesLate != 1 {
+	if answered != params.MaxPings || b.m.Stats().MessagesLate != 1 {
 		t.Errorf("%d of %d pings were answered", answered, len(seqs))
 	}
 }

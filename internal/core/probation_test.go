@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/internal/sim"
 	"github.com/swim-go/swim/wire"
@@ -47,7 +48,7 @@ func TestReturnsTakeLongerEachTime(t *testing.T) {
 		b.judged("c")
 		barred := 0
 		for _, e := range b.events {
-			if e.Kind == core.Barred && e.Count == int(want/time.Second) {
+			if e.Kind == step.Barred && e.Count == int(want/time.Second) {
 				barred++
 			}
 		}
@@ -165,7 +166,7 @@ func TestFlippingMemberSettles(t *testing.T) {
 	s.Net.Streams = false
 	s.Net.LossIn = map[string]float64{}
 	verdicts := 0
-	s.OnEvent = func(n *sim.Node, e *core.Event) {
+	s.OnEvent = func(n *sim.Node, e *step.Event) {
 		if e.After.State == wire.Failed && e.Before.State != wire.Failed && n.Name == "n0" {
 			if verdicts++; e.After.Name != "n5" {
 				t.Errorf("%s is declared failed", e.After.Name)

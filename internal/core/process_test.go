@@ -4,7 +4,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/wire"
 )
@@ -13,15 +13,15 @@ import (
 func TestStampTellsMessagesApart(t *testing.T) {
 	b := newBench(t)
 	b.meet("b")
-	for _, step := range []struct {
+	for _, stage := range []struct {
 		stamp     uint32
 		delivered bool
 	}{{1, true}, {1, false}, {2, true}, {2, false}} {
 		msg := wire.Message{Kind: protocol.User, Seq: 7, Target: "self"}
-		*protocol.TargetEpoch(&msg), *protocol.Stamp(&msg) = 1, step.stamp
+		*protocol.TargetEpoch(&msg), *protocol.Stamp(&msg) = 1, stage.stamp
 		b.receive("b", msg)
-		if got := slices.ContainsFunc(b.events, func(e core.Event) bool { return e.Kind == core.Delivered }); got != step.delivered {
-			t.Errorf("with the stamp %d it is delivered: %v", step.stamp, got)
+		if got := slices.ContainsFunc(b.events, func(e step.Event) bool { return e.Kind == step.Delivered }); got != stage.delivered {
+			t.Errorf("with the stamp %d it is delivered: %v", stage.stamp, got)
 		}
 	}
 }

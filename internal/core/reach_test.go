@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/wire"
 )
@@ -28,7 +29,7 @@ func TestAddressCheckFloodsNoThirdParty(t *testing.T) {
 		msg := check("victim")
 		msg.Sender = wire.Sender{Name: "x", Epoch: 1}
 		size := b.codec.Size(&msg)
-		b.receiveFrom(core.Path{Addr: "other victim", Bytes: size}, "x", msg)
+		b.receiveFrom(step.Path{Addr: "other victim", Bytes: size}, "x", msg)
 		if _, known := b.m.Member("x"); known || b.state("y") != 0 {
 			t.Error("a check adds members")
 		}
@@ -88,7 +89,7 @@ func (b *bench) failChecks(d time.Duration) {
 	}
 }
 
-func (b *bench) nackCheck(p core.Packet) {
+func (b *bench) nackCheck(p step.Packet) {
 	if p.Msg.Kind == protocol.PingReq && p.Msg.Target == "self" {
 		b.receive("b", wire.Message{Kind: protocol.Nack, Seq: p.Msg.Seq, Target: "self", Payload: []byte("source")})
 	}
@@ -174,7 +175,7 @@ func TestAddressCheckConfirmsNoSuspicion(t *testing.T) {
 func TestAddressCheckOverAStreamNeedsAdmission(t *testing.T) {
 	for refusal, want := range map[error]int{nil: 1, errors.New("no token"): 0} {
 		b := newBench(t, func(c *core.Config) { c.Admit = func(wire.Member) error { return refusal } })
-		b.receiveFrom(core.Path{Addr: "source", Stream: true}, "x", check("victim"))
+		b.receiveFrom(step.Path{Addr: "source", Stream: true}, "x", check("victim"))
 		if len(of(protocol.Ping, b.packets)) != want || len(of(protocol.Nack, b.packets)) != want {
 			t.Errorf("Admit returns %v: it sends %v", refusal, describe(b.packets))
 		}
@@ -190,7 +191,7 @@ func TestAddressChecksOverStreamsAreBounded(t *testing.T) {
 	x, _ := b.m.Member("x")
 	pings, nacks := 0, 0
 	for range 100 {
-		b.receiveFrom(core.Path{Addr: "source", Stream: true}, "x", check(x.Addr))
+		b.receiveFrom(step.Path{Addr: "source", Stream: true}, "x", check(x.Addr))
 		pings += len(of(protocol.Ping, b.packets))
 		nacks += len(of(protocol.Nack, b.packets))
 	}
@@ -202,7 +203,7 @@ func TestAddressChecksOverStreamsAreBounded(t *testing.T) {
 // A check uses a stream only if no packets arrive, and no member has reached this node
 // for long.
 func TestWhenAddressChecksUseStreams(t *testing.T) {
-	stream := core.Path{Addr: "source", Stream: true}
+	stream := step.Path{Addr: "source", Stream: true}
 	for _, test := range []struct {
 		pinged       time.Duration // ago
 		packet, want bool
@@ -227,7 +228,7 @@ func TestWhenAddressChecksUseStreams(t *testing.T) {
 
 // A node refutes nothing while the ping of its check is on its way over a stream.
 func TestRefutationWaitsForTheStreamOfACheck(t *testing.T) {
-	stream := core.Path{Addr: "source", Stream: true}
+	stream := step.Path{Addr: "source", Stream: true}
 	accusation := []wire.Update{claim("self", 0, wire.Suspect, "b")}
 	b := newBench(t, noProbes)
 	b.m.CheckAddress(b.now, "seed")

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/internal/sim"
 	"github.com/swim-go/swim/internal/test/testenv"
@@ -53,7 +53,7 @@ func (c *churn) bury(n int, life time.Duration, sides ...int) {
 		for _, side := range sides {
 			for _, name := range c.sides[side] {
 				if node := c.Node(name); node.Up() {
-					c.Inject(node, core.Path{Addr: addr("witness")}, &wire.Message{
+					c.Inject(node, step.Path{Addr: addr("witness")}, &wire.Message{
 						Kind: protocol.Gossip, Sender: wire.Sender{Name: "witness", Epoch: 1}, Updates: updates,
 					})
 				}

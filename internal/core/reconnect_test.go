@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/internal/sim"
 	"github.com/swim-go/swim/internal/test/testenv"
@@ -27,8 +27,8 @@ func TestHalvesMergeByThemselves(t *testing.T) {
 			if n := s.Node("n0").M.Len(); n != len(half) {
 				t.Fatalf("after %v apart n0 sees %d, want its half of %d", apart, n, len(half))
 			}
-			s.OnEvent = func(n *sim.Node, e *core.Event) {
-				if e.Kind == core.Changed && e.After.State == wire.Failed && protocol.Live(e.Before.State) {
+			s.OnEvent = func(n *sim.Node, e *step.Event) {
+				if e.Kind == step.Changed && e.After.State == wire.Failed && protocol.Live(e.Before.State) {
 					t.Errorf("%s declares %s failed while they merge", n.Name, e.After.Name)
 				}
 			}

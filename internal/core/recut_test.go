@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/sim"
 	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/wire"
@@ -27,14 +27,14 @@ func TestRepeatedCuts(t *testing.T) {
 					side = append(side, n.Name)
 				}
 				declared, told := map[string]bool{}, map[string]bool{}
-				s.OnEvent = func(n *sim.Node, e *core.Event) {
-					if e.Kind == core.DeclaredFailed {
+				s.OnEvent = func(n *sim.Node, e *step.Event) {
+					if e.Kind == step.DeclaredFailed {
 						told[n.Name] = true
 					}
-					if e.Kind == core.Changed && e.After.State == wire.Failed && !e.Private {
+					if e.Kind == step.Changed && e.After.State == wire.Failed && !e.Private {
 						declared[e.After.Name] = true
 					}
-					if e.Kind == core.Changed && e.After.State == wire.Failed && slices.Contains(side, n.Name) == slices.Contains(side, e.After.Name) {
+					if e.Kind == step.Changed && e.After.State == wire.Failed && slices.Contains(side, n.Name) == slices.Contains(side, e.After.Name) {
 						t.Errorf("%v: %s declares %s failed, which is on its side", s.Now(), n.Name, e.After.Name)
 					}
 				}
@@ -84,8 +84,8 @@ func TestVerdictsDoNotCrossACut(t *testing.T) {
 			for _, n := range s.Nodes()[:test.side] {
 				side = append(side, n.Name)
 			}
-			s.OnEvent = func(n *sim.Node, e *core.Event) {
-				if e.Kind == core.Changed && e.After.State == wire.Failed && slices.Contains(side, n.Name) == slices.Contains(side, e.After.Name) {
+			s.OnEvent = func(n *sim.Node, e *step.Event) {
+				if e.Kind == step.Changed && e.After.State == wire.Failed && slices.Contains(side, n.Name) == slices.Contains(side, e.After.Name) {
 					wrong[seed] = true
 				}
 			}

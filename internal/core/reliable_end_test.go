@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/params"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/wire"
 )
@@ -12,33 +14,33 @@ import (
 // The end of a payload depends on the state of its receiver as users see it,
 // and not on the time of its next attempt.
 func TestLettersEndWithTheirReceiver(t *testing.T) {
-	const s, timeout = time.Second, core.SendTimeout
-	type step func(b *bench, seq uint32)
-	told := func(u wire.Update) step { return func(b *bench, _ uint32) { b.gossip("c", u) } }
+	const s, timeout = time.Second, params.SendTimeout
+	type stage func(b *bench, seq uint32)
+	told := func(u wire.Update) stage { return func(b *bench, _ uint32) { b.gossip("c", u) } }
 	old, restarted := claim("b", 0, wire.Failed, "c"), claim("b", 0, wire.Alive, "")
 	old.Age, restarted.Epoch = 10, 2
 	var (
 		fails    = told(claim("b", 0, wire.Failed, "c"))
 		refutes  = func(b *bench, _ uint32) { b.answer("b", claim("b", 1, wire.Alive, "")) }
 		leaves   = told(claim("b", 0, wire.Left, ""))
-		refuses  = func(b *bench, seq uint32) { b.m.Unsent(b.now, seq, core.PortClosed) }
+		refuses  = func(b *bench, seq uint32) { b.m.Unsent(b.now, seq, step.PortClosed) }
 		replaced = told(claim("e", 0, wire.Alive, "")) // the table is full, so e takes the row of b
 	)
 	for name, test := range map[string]struct {
-		steps []step // 200 ms apart
+		steps []stage // 200 ms apart
 		want  time.Duration
 	}{
-		"it fails":                           {[]step{fails}, 5 * s},
-		"an old verdict arrives":             {[]step{told(old)}, 5 * s},
-		"it refutes":                         {[]step{fails, refutes}, timeout},
-		"it fails again":                     {[]step{fails, refutes, told(claim("b", 1, wire.Failed, "c"))}, 5*s + 2*s/5},
-		"it fails, and its port refuses":     {[]step{fails, refuses}, s / 5},
-		"its port refuses, and it fails":     {[]step{refuses, fails}, s / 5},
-		"its port refuses, but it lives":     {[]step{refuses}, timeout},
-		"it leaves":                          {[]step{leaves}, s / 2},
-		"it refutes a forged departure":      {[]step{leaves, refutes}, timeout},
-		"it restarts":                        {[]step{told(restarted)}, s / 2},
-		"it fails, and another gets its row": {[]step{fails, replaced}, s/5 + s/2},
+		"it fails":                           {[]stage{fails}, 5 * s},
+		"an old verdict arrives":             {[]stage{told(old)}, 5 * s},
+		"it refutes":                         {[]stage{fails, refutes}, timeout},
+		"it fails again":                     {[]stage{fails, refutes, told(claim("b", 1, wire.Failed, "c"))}, 5*s + 2*s/5},
+		"it fails, and its port refuses":     {[]stage{fails, refuses}, s / 5},
+		"its port refuses, and it fails":     {[]stage{refuses, fails}, s / 5},
+		"its port refuses, but it lives":     {[]stage{refuses}, timeout},
+		"it leaves":                          {[]stage{leaves}, s / 2},
+		"it refutes a forged departure":      {[]stage{leaves, refutes}, timeout},
+		"it restarts":                        {[]stage{told(restarted)}, s / 2},
+		"it fails, and another gets its row": {[]stage{fails, replaced}, s/5 + s/2},
 	} {
 		for _, start := range []time.Duration{0, 16 * s, 28 * s} {
 			b := newBench(t, func(c *core.Config) { c.MaxMembers = 4 })
@@ -51,8 +53,8 @@ func TestLettersEndWithTheirReceiver(t *testing.T) {
 				}
 			}
 			run(start)
-			for _, step := range test.steps {
-				step(b, seq)
+			for _, stage := range test.steps {
+				stage(b, seq)
 				run(s / 5)
 			}
 			run(2 * timeout)
@@ -66,7 +68,7 @@ func TestLettersEndWithTheirReceiver(t *testing.T) {
 // watchLetter acks the pings of the last input. It returns the time if a
 // payload to b has failed, and otherwise 0.
 func (b *bench) watchLetter(name string) (ended time.Duration) {
-	if b.count(core.Undelivered) > 0 {
+	if b.count(step.Undelivered) > 0 {
 		ended = b.now
 	}
 	for _, p := range b.packets {
@@ -76,7 +78,7 @@ func (b *bench) watchLetter(name string) (ended time.Duration) {
 	}
 	for _, p := range of(protocol.Ping, b.packets) {
 		if m, _ := b.m.Member(p.Msg.Target); m.State == wire.Alive && p.Msg.Target != "self" {
-			b.receiveFrom(core.Path{Addr: p.To}, m.Name, wire.Message{
+			b.receiveFrom(step.Path{Addr: p.To}, m.Name, wire.Message{
 				Kind: protocol.Ack, Seq: p.Msg.Seq, Sender: wire.Sender{Name: m.Name, Epoch: m.Epoch, Incarnation: m.Incarnation},
 			})
 		}
@@ -97,7 +99,7 @@ func TestLetterIsSentAgainAfterARefutation(t *testing.T) {
 	if refuted, again := b.now, b.next(protocol.User); again.at > refuted+time.Second {
 		t.Errorf("sent again after %v", again.at-refuted)
 	}
-	if b.receive("b", wire.Message{Kind: protocol.Receipt, Seq: seq, Target: "self"}); b.count(core.Acknowledged) != 1 {
+	if b.receive("b", wire.Message{Kind: protocol.Receipt, Seq: seq, Target: "self"}); b.count(step.Acknowledged) != 1 {
 		t.Errorf("the receipt causes %+v", b.events)
 	}
 }
@@ -112,7 +114,7 @@ func TestLettersOfANodeThatIsAlone(t *testing.T) {
 		t.Errorf("b is %v, and a payload for it is queued: %v", b.state("b"), known)
 	}
 	ended := 0
-	b.tickByTick(5*time.Second+100*time.Millisecond, func() { ended += b.count(core.Undelivered) })
+	b.tickByTick(5*time.Second+100*time.Millisecond, func() { ended += b.count(step.Undelivered) })
 	if ended != 1 {
 		t.Errorf("%d payloads have failed after five periods, want 1", ended)
 	}
@@ -134,10 +136,10 @@ func TestLetterOutlastsARefusalOfBlockedStreams(t *testing.T) {
 		}
 	}
 	seq, _, _ := b.m.SendReliable(b.now, "b", make([]byte, 2*budget))
-	b.m.Unsent(b.now, seq, core.PortClosed)
+	b.m.Unsent(b.now, seq, step.PortClosed)
 	b.gossip("c", claim("b", 0, wire.Failed, "c"))
 	b.tickByTick(b.now+4*time.Second, func() {
-		if b.count(core.Undelivered) > 0 {
+		if b.count(step.Undelivered) > 0 {
 			t.Errorf("given up; streams are blocked: %v", b.m.StreamsBlocked("b"))
 		}
 	})

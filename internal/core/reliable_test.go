@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/wire"
@@ -15,7 +16,7 @@ func letter(seq uint32) wire.Message {
 	return wire.Message{Kind: protocol.User, Seq: seq, Target: "self", Digest: 1, Payload: []byte("hello")}
 }
 
-func (b *bench) count(kind core.EventKind) (n int) {
+func (b *bench) count(kind step.EventKind) (n int) {
 	for _, e := range b.events {
 		if e.Kind == kind {
 			n++
@@ -37,20 +38,20 @@ func (b *bench) sendReliable(name string) uint32 {
 func TestLettersAreAcknowledgedAndDeliveredOnce(t *testing.T) {
 	b := newBench(t)
 	b.meet("b", "c")
-	for i, from := range []core.Path{{Addr: addr("b")}, {Addr: addr("b")}, {Addr: "a stream", Stream: true}} {
+	for i, from := range []step.Path{{Addr: addr("b")}, {Addr: addr("b")}, {Addr: "a stream", Stream: true}} {
 		b.receiveFrom(from, "b", letter(7))
 		want := 0
 		if i == 0 {
 			want = 1
 		}
 		got := b.only(protocol.Receipt)
-		if b.count(core.Delivered) != want || got.Msg.Seq != 7 || got.To != from.Addr || got.Stream != from.Stream || !got.Reply {
+		if b.count(step.Delivered) != want || got.Msg.Seq != 7 || got.To != from.Addr || got.Stream != from.Stream || !got.Reply {
 			t.Errorf("time %d: %+v and %+v", i, b.events, got)
 		}
 	}
 	b.receive("c", letter(7)) // for another member
 	b.receive("b", letter(8))
-	if b.count(core.Delivered) != 1 {
+	if b.count(step.Delivered) != 1 {
 		t.Error("another letter is taken for the same")
 	}
 	b.receive("stranger", letter(9))
@@ -59,7 +60,7 @@ func TestLettersAreAcknowledgedAndDeliveredOnce(t *testing.T) {
 		t.Error("what is not for us is acknowledged")
 	}
 	b.receive("b", wire.Message{Kind: protocol.User, Target: "self", Digest: 1})
-	if b.count(core.Delivered) != 1 || len(of(protocol.Receipt, b.packets)) != 0 {
+	if b.count(step.Delivered) != 1 || len(of(protocol.Receipt, b.packets)) != 0 {
 		t.Error("what asks for no receipt gets one")
 	}
 }
@@ -70,12 +71,12 @@ func TestLettersToABusyOwner(t *testing.T) {
 	b := newBench(t, func(c *core.Config) { c.Busy = func(string) bool { return busy } })
 	b.meet("b")
 	b.receive("b", letter(7))
-	if b.count(core.Delivered) != 0 || len(of(protocol.Receipt, b.packets)) != 0 {
+	if b.count(step.Delivered) != 0 || len(of(protocol.Receipt, b.packets)) != 0 {
 		t.Errorf("%+v", b.events)
 	}
 	busy = false
 	b.receive("b", letter(7))
-	if b.count(core.Delivered) != 1 || len(of(protocol.Receipt, b.packets)) != 1 {
+	if b.count(step.Delivered) != 1 || len(of(protocol.Receipt, b.packets)) != 1 {
 		t.Errorf("%+v", b.events)
 	}
 }
@@ -94,15 +95,15 @@ func TestLettersAreSentUntilAcknowledged(t *testing.T) {
 	b.receive("c", wire.Message{Kind: protocol.Receipt, Seq: seq, Target: "self"})
 	b.receive("b", wire.Message{Kind: protocol.Receipt, Seq: seq + 1, Target: "self"})
 	b.receive("b", wire.Message{Kind: protocol.Receipt, Seq: seq, Target: "self", Sender: wire.Sender{Name: "b", Epoch: 2}})
-	if b.count(core.Acknowledged) != 0 || b.m.Stats().MessagesLate != 3 {
+	if b.count(step.Acknowledged) != 0 || b.m.Stats().MessagesLate != 3 {
 		t.Errorf("another's receipt ends it: %+v", b.events)
 	}
 	b.receive("b", wire.Message{Kind: protocol.Receipt, Seq: seq, Target: "self"})
-	if b.count(core.Acknowledged) != 1 {
+	if b.count(step.Acknowledged) != 1 {
 		t.Errorf("%+v", b.events)
 	}
 	b.receive("b", wire.Message{Kind: protocol.Receipt, Seq: seq, Target: "self"})
-	if b.count(core.Acknowledged) != 0 {
+	if b.count(step.Acknowledged) != 0 {
 		t.Error("acknowledged twice")
 	}
 	recalled := b.sendReliable("c")
@@ -126,7 +127,7 @@ func TestLettersAreGivenUp(t *testing.T) {
 	undelivered := func(limit time.Duration) (at time.Duration) {
 		for start := b.now; b.now < start+limit && at == 0; b.gossip("c") {
 			b.tickByTick(b.now+100*time.Millisecond, func() {
-				if b.count(core.Undelivered) == 1 {
+				if b.count(step.Undelivered) == 1 {
 					at = max(b.now-start, 1)
 				}
 				for _, p := range of(protocol.Ping, b.packets) {
@@ -148,7 +149,7 @@ func TestLettersAreGivenUp(t *testing.T) {
 		t.Error("one who left is sent to")
 	}
 	seq = b.sendReliable("c")
-	b.m.Unsent(b.now, seq, core.Dropped)
+	b.m.Unsent(b.now, seq, step.Dropped)
 	if again := b.next(protocol.User); again.at > b.now+time.Second {
 		t.Errorf("a stream that failed is opened again at %v", again.at)
 	}
@@ -175,8 +176,8 @@ func TestLettersAreBounded(t *testing.T) {
 		b.receive("b", letter(i+1))
 	}
 	for seq, want := range map[uint32]int{1: 1, 1<<16 + 2: 0} {
-		if b.receive("b", letter(seq)); b.count(core.Delivered) != want {
-			t.Errorf("number %d is delivered %d times more, want %d", seq, b.count(core.Delivered), want)
+		if b.receive("b", letter(seq)); b.count(step.Delivered) != want {
+			t.Errorf("number %d is delivered %d times more, want %d", seq, b.count(step.Delivered), want)
 		}
 	}
 }

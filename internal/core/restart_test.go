@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/wire"
 )
@@ -13,16 +14,16 @@ import (
 // this node introduces itself. The member may know nobody.
 func TestRestartedMemberIsCompared(t *testing.T) {
 	second := wire.Sender{Name: "x", Epoch: 2}
-	moved := core.Path{Addr: "elsewhere"}
+	moved := step.Path{Addr: "elsewhere"}
 	for what, test := range map[string]struct {
-		from core.Path
+		from step.Path
 		msg  wire.Message
 		to   string // of the Compare, or "" if there is none
 	}{
 		"a ping":               {moved, wire.Message{Kind: protocol.Ping, Seq: 1, Target: "self"}, "elsewhere"},
-		"a ping over a stream": {core.Path{Addr: "its port", Stream: true}, wire.Message{Kind: protocol.Ping, Seq: 1, Target: "self"}, addr("x")},
+		"a ping over a stream": {step.Path{Addr: "its port", Stream: true}, wire.Message{Kind: protocol.Ping, Seq: 1, Target: "self"}, addr("x")},
 		"a refutation":         {moved, wire.Message{Kind: protocol.Gossip}, "elsewhere"},
-		"a join":               {core.Path{Addr: "its port", Stream: true}, wire.Message{Kind: protocol.Sync, Seq: 1}, ""},
+		"a join":               {step.Path{Addr: "its port", Stream: true}, wire.Message{Kind: protocol.Sync, Seq: 1}, ""},
 		"a message of the earlier process": {
 			moved, wire.Message{Kind: protocol.Ping, Seq: 1, Target: "self", Sender: wire.Sender{Name: "x", Epoch: 1}}, "",
 		},
@@ -46,7 +47,7 @@ func TestRestartedMemberIsCompared(t *testing.T) {
 		b.receiveFrom(test.from, "x", wire.Message{
 			Kind: protocol.Comparison, Seq: compares[0].Msg.Seq, Sender: second, Payload: []byte{1},
 		})
-		if rows := b.only(protocol.Sync); len(about("self", []core.Packet{rows})) != 1 || rows.To != test.to {
+		if rows := b.only(protocol.Sync); len(about("self", []step.Packet{rows})) != 1 || rows.To != test.to {
 			t.Errorf("%s: then it sends %+v to %s", what, rows.Msg, rows.To)
 		}
 	}
@@ -61,9 +62,9 @@ func TestForgedRestartYields(t *testing.T) {
 	due := first.at + 10*time.Second
 	b.until(due - 100*time.Millisecond)
 	forged := wire.Message{Kind: protocol.Gossip, Sender: wire.Sender{Name: "x", Epoch: 2}}
-	b.receiveFrom(core.Path{Addr: "nowhere"}, "x", forged)
+	b.receiveFrom(step.Path{Addr: "nowhere"}, "x", forged)
 	b.only(protocol.Compare)
-	b.receiveFrom(core.Path{Addr: "nowhere"}, "x", forged)
+	b.receiveFrom(step.Path{Addr: "nowhere"}, "x", forged)
 	if len(of(protocol.Compare, b.packets)) > 0 {
 		t.Error("a second one brings about another comparison")
 	}

@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/sim"
 )
 
@@ -15,7 +15,7 @@ func TestLossCausesNoChainOfRollCalls(t *testing.T) {
 	s := settled(1, size)
 	s.Net.Loss = 0.2
 	packets := 0
-	s.OnPacket = func(*sim.Node, *core.Packet) { packets++ }
+	s.OnPacket = func(*sim.Node, *step.Packet) { packets++ }
 	s.Run(s.Now() + seconds*time.Second)
 	rate := packets / size / seconds
 	if t.Log(rate); rate > 60 {

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/internal/sim"
 	"github.com/swim-go/swim/internal/test/testenv"
@@ -94,7 +94,7 @@ func TestRollCallsAreRare(t *testing.T) {
 	const size = 32
 	s := settled(1, size)
 	pings := 0
-	s.OnPacket = func(_ *sim.Node, p *core.Packet) {
+	s.OnPacket = func(_ *sim.Node, p *step.Packet) {
 		if p.Msg.Kind == protocol.Ping {
 			pings++
 		}

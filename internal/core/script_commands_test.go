@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/internal/sim"
 	"github.com/swim-go/swim/wire"
@@ -159,7 +159,7 @@ func (p *play) inject(args []string) {
 	for text := range strings.SplitSeq(strings.Join(args[4:], " "), ",") {
 		msg.Updates = append(msg.Updates, p.claim(strings.Fields(text)))
 	}
-	p.s.Inject(to, core.Path{Addr: sender.Addr}, &msg)
+	p.s.Inject(to, step.Path{Addr: sender.Addr}, &msg)
 }
 
 // claim reads NAME{INCARNATION} STATE, by ACCUSER, at NODE, age SECONDS, life

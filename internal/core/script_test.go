@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/internal/sim"
 	"github.com/swim-go/swim/wire"
@@ -105,14 +106,14 @@ func (p *play) open(seed uint64) {
 			cfg.Name = name
 		}
 	}
-	p.s.OnEvent = func(n *sim.Node, e *core.Event) {
+	p.s.OnEvent = func(n *sim.Node, e *step.Event) {
 		// Epochs are numbered in the order in which they appear.
 		p.member(&e.Before)
 		if text := p.event(e); !p.quiet {
 			p.printf("%s: %s", n.Name, text)
 		}
 	}
-	p.s.OnPacket = func(n *sim.Node, packet *core.Packet) {
+	p.s.OnPacket = func(n *sim.Node, packet *step.Packet) {
 		if p.trace && !p.quiet {
 			p.printf("%s %s", n.Name, p.packet(packet))
 		}
@@ -166,13 +167,13 @@ func (p *play) life(name string, epoch uint64) int {
 	return len(p.epochs[name])
 }
 
-func (p *play) event(e *core.Event) string {
+func (p *play) event(e *step.Event) string {
 	before, after, reason := p.member(&e.Before), p.member(&e.After), e.Reason.String()
 	if e.By != "" {
 		reason += " by " + e.By
 	}
 	switch e.Kind {
-	case core.Changed:
+	case step.Changed:
 		switch {
 		case before == "":
 			return fmt.Sprintf("+ %s, %s", after, reason)
@@ -180,29 +181,29 @@ func (p *play) event(e *core.Event) string {
 			return fmt.Sprintf("- %s, %s", before, reason)
 		}
 		return fmt.Sprintf("%s -> %s, %s", before, after, reason)
-	case core.LocalChanged:
+	case step.LocalChanged:
 		return fmt.Sprintf("is %s now, %s", after, reason)
-	case core.Synced:
+	case step.Synced:
 		return "joined through " + e.By
-	case core.Unanswered:
+	case step.Unanswered:
 		return "nobody answered the join"
-	case core.Departed:
+	case step.Departed:
 		return fmt.Sprintf("has left, as %d know", e.Count)
-	case core.Isolated:
+	case step.Isolated:
 		return fmt.Sprintf("is cut off from %d", e.Count)
-	case core.Reconnected:
+	case step.Reconnected:
 		return "is reconnected"
-	case core.DeclaredFailed:
+	case step.DeclaredFailed:
 		return "hears that it was declared failed"
-	case core.RowChanged:
+	case step.RowChanged:
 		return fmt.Sprintf("row %s -> %s", before, after)
-	case core.Conflicted:
+	case step.Conflicted:
 		return fmt.Sprintf("conflict: the process at %s is %s too", p.at(e.After.Addr), e.After.Name)
 	}
 	return fmt.Sprintf("%+v", *e)
 }
 
-func (p *play) packet(packet *core.Packet) string {
+func (p *play) packet(packet *step.Packet) string {
 	arrow, msg := ">", packet.Msg
 	if packet.Stream {
 		arrow = "=>"

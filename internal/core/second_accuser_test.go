@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/wire"
 )
@@ -35,7 +35,7 @@ func TestSecondAccuserLeaves(t *testing.T) {
 		b.until(min(b.m.Deadline(), end))
 		for _, p := range b.packets {
 			if p.To == addr("self") { // packets arrive
-				b.m.Receive(b.now, core.Path{Addr: addr("self")}, p.Msg)
+				b.m.Receive(b.now, step.Path{Addr: addr("self")}, p.Msg)
 				b.collect()
 			}
 		}

@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/wire"
 )
@@ -21,7 +21,7 @@ func TestNoMessageFromFailedWhileAlone(t *testing.T) {
 		*protocol.TargetEpoch(&msg) = 1
 		b.receive(name, msg)
 		for _, e := range b.events {
-			if m, _ := b.m.Member(name); e.Kind == core.Delivered && m.State == wire.Failed {
+			if m, _ := b.m.Member(name); e.Kind == step.Delivered && m.State == wire.Failed {
 				t.Errorf("a message of %s is delivered, which is failed", name)
 			}
 		}

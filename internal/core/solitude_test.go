@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/internal/sim"
 	"github.com/swim-go/swim/internal/test/testenv"
@@ -25,9 +26,9 @@ func newLastMember(t *testing.T, size int, end func(*sim.Sim, *sim.Node)) *lastM
 	s := sim.New(uint64(size))
 	clusterOf(t, s, size)
 	l := &lastMember{Sim: s, m: s.Node("n0").M, died: s.Now()}
-	s.OnEvent = func(_ *sim.Node, e *core.Event) {
+	s.OnEvent = func(_ *sim.Node, e *step.Event) {
 		switch {
-		case e.Kind == core.Isolated:
+		case e.Kind == step.Isolated:
 			l.isolated = s.Now()
 		case e.After.State == wire.Failed && l.first == 0:
 			l.first, l.reason = s.Now(), e.Reason
@@ -90,8 +91,8 @@ func TestReturnFromSolitude(t *testing.T) {
 		t.Fatalf("after a minute alone %d are live", n.M.Len())
 	}
 	refuted := 0
-	s.OnEvent = func(x *sim.Node, e *core.Event) {
-		if x != n && e.Kind == core.LocalChanged {
+	s.OnEvent = func(x *sim.Node, e *step.Event) {
+		if x != n && e.Kind == step.LocalChanged {
 			refuted++
 		}
 	}
@@ -131,8 +132,8 @@ func TestOneWayBetweenTwo(t *testing.T) {
 	s.Net.Block("n0", "n1")
 	cut := s.Now()
 	var failures []string
-	s.OnEvent = func(n *sim.Node, e *core.Event) {
-		if e.Kind == core.Changed && e.After.State == wire.Failed {
+	s.OnEvent = func(n *sim.Node, e *step.Event) {
+		if e.Kind == step.Changed && e.After.State == wire.Failed {
 			failures = append(failures, fmt.Sprint(n.Name, " at ", (s.Now()-cut).Round(time.Second)))
 		}
 	}
@@ -161,7 +162,7 @@ func TestChangesOfFailedMembersAreSeamless(t *testing.T) {
 			seen := map[string]wire.Member{}
 			follow := func() {
 				for _, e := range b.events {
-					if e.Kind != core.Changed {
+					if e.Kind != step.Changed {
 						continue
 					}
 					if last, ok := seen[e.After.Name]; ok && last != e.Before {
@@ -195,7 +196,7 @@ func TestCutOffNodeBuriesNobody(t *testing.T) {
 	testenv.Long(t)
 	s := sim.New(4)
 	buried := 0
-	s.OnEvent = func(n *sim.Node, e *core.Event) {
+	s.OnEvent = func(n *sim.Node, e *step.Event) {
 		if n.Name == "n3" && e.After.State == wire.Failed && !e.Private {
 			buried++
 		}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/internal/sim"
 	"github.com/swim-go/swim/wire"
@@ -30,9 +31,9 @@ func (b *bench) reply(seq, cursor uint32, claims ...wire.Update) {
 }
 
 // ended returns the events that end a join.
-func (b *bench) ended() (events []core.Event) {
+func (b *bench) ended() (events []step.Event) {
 	for _, e := range b.events {
-		if e.Kind == core.Synced || e.Kind == core.Unanswered || e.Kind == core.Looped {
+		if e.Kind == step.Synced || e.Kind == step.Unanswered || e.Kind == step.Looped {
 			events = append(events, e)
 		}
 	}
@@ -47,12 +48,12 @@ func TestJoinOverAStream(t *testing.T) {
 	if p.To != addr("seed") || !p.Stream || p.Reply || p.Msg.Seq != id || len(p.Msg.Updates) != 1 {
 		t.Fatalf("%+v %+v", p, p.Msg)
 	}
-	b.receiveFrom(core.Path{Addr: addr("seed"), Stream: true}, "seed", wire.Message{
+	b.receiveFrom(step.Path{Addr: addr("seed"), Stream: true}, "seed", wire.Message{
 		Kind: protocol.SyncReply, Seq: id, Updates: []wire.Update{claim("seed", 0, wire.Alive, ""), claim("b", 2, wire.Alive, "")},
 	})
 	b.want("seed", wire.Alive, 0)
 	b.want("b", wire.Alive, 2)
-	if e := b.ended(); len(e) != 1 || e[0].Kind != core.Synced || e[0].By != "seed" || e[0].Seq != id {
+	if e := b.ended(); len(e) != 1 || e[0].Kind != step.Synced || e[0].By != "seed" || e[0].Seq != id {
 		t.Errorf("%+v", e)
 	}
 	// The updates that a new member gets are known to the others. It
@@ -69,7 +70,7 @@ func TestSyncIsAnswered(t *testing.T) {
 	for i := range 500 {
 		b.meet(fmt.Sprint("m", i))
 	}
-	b.receiveFrom(core.Path{Addr: "a stream", Stream: true}, "x", wire.Message{Kind: protocol.Sync, Seq: 7, Updates: []wire.Update{claim("x", 0, wire.Alive, "")}})
+	b.receiveFrom(step.Path{Addr: "a stream", Stream: true}, "x", wire.Message{Kind: protocol.Sync, Seq: 7, Updates: []wire.Update{claim("x", 0, wire.Alive, "")}})
 	p := b.only(protocol.SyncReply)
 	if p.To != "a stream" || !p.Stream || !p.Reply || p.Msg.Seq != 7 || len(p.Msg.Updates) != 502 {
 		t.Errorf("%+v with %d claims", p, len(p.Msg.Updates))
@@ -112,7 +113,7 @@ func TestPagesAreAskedFor(t *testing.T) {
 		t.Fatalf("at %v: %+v", again.at, again.Msg)
 	}
 	b.reply(second.Seq, 0, claim("seed", 0, wire.Alive, ""))
-	if e := b.ended(); len(e) != 1 || e[0].Kind != core.Synced || e[0].Seq != id {
+	if e := b.ended(); len(e) != 1 || e[0].Kind != step.Synced || e[0].Seq != id {
 		t.Fatalf("%+v", e)
 	}
 	if more := of(protocol.Sync, plain(b.until(time.Minute))); len(more) > 0 {
@@ -129,16 +130,16 @@ func TestPagesEnd(t *testing.T) {
 	b.answerFirstKnock()
 	b.reply(b.question().Seq, 30)
 	b.reply(b.question().Seq, 30)
-	if e := b.ended(); len(e) != 1 || e[0].Kind != core.Synced {
+	if e := b.ended(); len(e) != 1 || e[0].Kind != step.Synced {
 		t.Errorf("an answerer in circles: %+v", e)
 	}
 	id := b.m.Join(b.now, addr("seed"))
-	var end []core.Event
+	var end []step.Event
 	for b.now < time.Hour && end == nil {
 		b.until(b.m.Deadline())
 		end = b.ended()
 	}
-	if len(end) != 1 || end[0].Kind != core.Unanswered || end[0].Seq != id || b.now != 30*time.Second {
+	if len(end) != 1 || end[0].Kind != step.Unanswered || end[0].Seq != id || b.now != 30*time.Second {
 		t.Errorf("a silent one, at %v: %+v", b.now, end)
 	}
 }
@@ -203,7 +204,7 @@ func TestPagesGiveOurWholeTable(t *testing.T) {
 func TestQuietSyncByPages(t *testing.T) {
 	b := newBench(t, packetsOnly, comparing)
 	b.meet("seed")
-	begin := func() core.Packet {
+	begin := func() step.Packet {
 		b.compare(b.next(protocol.Compare).Msg.Seq, wholeCursor)
 		return b.only(protocol.Sync)
 	}
@@ -239,15 +240,15 @@ func TestJoinOfOneselfOrARival(t *testing.T) {
 			b := newBench(t, func(c *core.Config) { c.Streams = streams })
 			id := b.m.Join(b.now, addr("seed"))
 			b.collect()
-			kind, end := protocol.SyncReply, core.Unanswered
+			kind, end := protocol.SyncReply, step.Unanswered
 			if what == "ourselves" {
-				kind, end = protocol.Sync, core.Looped
+				kind, end = protocol.Sync, step.Looped
 			}
-			b.receiveFrom(core.Path{Addr: addr("seed"), Stream: streams}, "", wire.Message{Kind: kind, Seq: id, Sender: sender})
+			b.receiveFrom(step.Path{Addr: addr("seed"), Stream: streams}, "", wire.Message{Kind: kind, Seq: id, Sender: sender})
 			if e := b.ended(); len(e) != 1 || e[0].Kind != end || e[0].Seq != id {
 				t.Errorf("streams %v, %s: %+v", streams, what, e)
 			}
-			if what == "rival" && !slices.ContainsFunc(b.events, func(e core.Event) bool { return e.Kind == core.Conflicted }) {
+			if what == "rival" && !slices.ContainsFunc(b.events, func(e step.Event) bool { return e.Kind == step.Conflicted }) {
 				t.Errorf("streams %v: the conflict is not told: %+v", streams, b.events)
 			}
 		}
@@ -261,13 +262,13 @@ func TestRivalsJoinIsAnswered(t *testing.T) {
 		b := newBench(t, func(c *core.Config) { c.Streams = streams })
 		rival := claim("self", 0, wire.Alive, "")
 		rival.Epoch, rival.Addr = 9, addr("rival")
-		b.receiveFrom(core.Path{Addr: addr("rival"), Stream: streams}, "", wire.Message{
+		b.receiveFrom(step.Path{Addr: addr("rival"), Stream: streams}, "", wire.Message{
 			Kind: protocol.Sync, Seq: 5, Sender: wire.Sender{Name: "self", Epoch: 9}, Updates: []wire.Update{rival},
 		})
 		if r := b.only(protocol.SyncReply); r.Msg.Seq != 5 || len(r.Msg.Updates) > 0 {
 			t.Errorf("streams %v: %+v", streams, r.Msg)
 		}
-		if len(b.events) != 1 || b.events[0].Kind != core.Conflicted || b.events[0].After.Addr != addr("rival") {
+		if len(b.events) != 1 || b.events[0].Kind != step.Conflicted || b.events[0].After.Addr != addr("rival") {
 			t.Errorf("streams %v: %+v", streams, b.events)
 		}
 	}
@@ -281,8 +282,8 @@ func TestAgesAreRoundedUp(t *testing.T) {
 	b.gossip("c", claim("b", 0, wire.Failed, "c"))
 	for _, gone := range []time.Duration{0, 1, 900 * time.Millisecond, time.Second, 1500 * time.Millisecond, time.Minute} {
 		b.until(100*time.Millisecond + gone)
-		b.receiveFrom(core.Path{Addr: "a stream", Stream: true}, "x", wire.Message{Kind: protocol.Sync, Seq: 1})
-		u := about("b", []core.Packet{b.only(protocol.SyncReply)})
+		b.receiveFrom(step.Path{Addr: "a stream", Stream: true}, "x", wire.Message{Kind: protocol.Sync, Seq: 1})
+		u := about("b", []step.Packet{b.only(protocol.SyncReply)})
 		if age := time.Duration(u[0].Age) * time.Second; age < gone || age >= gone+time.Second {
 			t.Errorf("gone for %v, and said to be for %v", gone, age)
 		}

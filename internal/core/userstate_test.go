@@ -5,12 +5,14 @@ import (
 	"time"
 
 	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/params"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/wire"
 )
 
 func states(c *core.Config) {
-	c.SyncInterval = core.LAN().SyncInterval
+	c.SyncInterval = params.LAN().SyncInterval
 	c.MaxStateBytes = 100
 }
 
@@ -23,7 +25,7 @@ func TestStateIsDue(t *testing.T) {
 		for end := 10 * time.Minute; b.m.Deadline() < end; {
 			b.until(b.m.Deadline())
 			for _, e := range b.events {
-				if e.Kind == core.StateDue {
+				if e.Kind == step.StateDue {
 					count++
 					if e.After.Name == "self" || e.After.Addr == "" {
 						t.Errorf("due with %+v", e.After)
@@ -51,9 +53,9 @@ func TestStateIsDue(t *testing.T) {
 // unknown senders, packets, messages for another member, and states that are
 // too large.
 func TestStateIsForMembers(t *testing.T) {
-	stream := core.Path{Addr: "a stream", Stream: true}
+	stream := step.Path{Addr: "a stream", Stream: true}
 	for what, test := range map[string]struct {
-		from    core.Path
+		from    step.Path
 		sender  wire.Sender
 		message wire.Message
 		taken   bool
@@ -61,7 +63,7 @@ func TestStateIsForMembers(t *testing.T) {
 		"a digest":      {stream, wire.Sender{Name: "b", Epoch: 1}, wire.Message{Kind: protocol.UserState, Target: "self"}, true},
 		"a state":       {stream, wire.Sender{Name: "b", Epoch: 1}, wire.Message{Kind: protocol.UserState, Target: "self", Payload: make([]byte, 100)}, true},
 		"a large state": {stream, wire.Sender{Name: "b", Epoch: 1}, wire.Message{Kind: protocol.UserState, Target: "self", Payload: make([]byte, 101)}, false},
-		"a packet":      {core.Path{Addr: addr("b")}, wire.Sender{Name: "b", Epoch: 1}, wire.Message{Kind: protocol.UserState, Target: "self"}, false},
+		"a packet":      {step.Path{Addr: addr("b")}, wire.Sender{Name: "b", Epoch: 1}, wire.Message{Kind: protocol.UserState, Target: "self"}, false},
 		"for another":   {stream, wire.Sender{Name: "b", Epoch: 1}, wire.Message{Kind: protocol.UserState, Target: "c"}, false},
 		"a stranger":    {stream, wire.Sender{Name: "x", Epoch: 1}, wire.Message{Kind: protocol.UserState, Target: "self"}, false},
 		"a later life":  {stream, wire.Sender{Name: "b", Epoch: 2}, wire.Message{Kind: protocol.UserState, Target: "self"}, false},
@@ -101,7 +103,7 @@ func TestWhoLeftExchangesNoState(t *testing.T) {
 	for end := b.now + 10*time.Minute; b.m.Deadline() < end; {
 		b.until(b.m.Deadline())
 		for _, e := range b.events {
-			if e.Kind == core.StateDue {
+			if e.Kind == step.StateDue {
 				t.Fatalf("%v: due with %+v", b.now, e.After)
 			}
 		}

@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/sim"
 	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/wire"
@@ -19,8 +19,8 @@ func TestPausedMemberIsTold(t *testing.T) {
 			s := sim.New(uint64(size))
 			clusterOf(t, s, size)
 			told := map[string]int{}
-			s.OnEvent = func(n *sim.Node, e *core.Event) {
-				if e.Kind == core.DeclaredFailed {
+			s.OnEvent = func(n *sim.Node, e *step.Event) {
+				if e.Kind == step.DeclaredFailed {
 					told[n.Name]++
 				}
 			}
@@ -47,9 +47,9 @@ func TestBrieflyPausedMemberIsTold(t *testing.T) {
 			clusterOf(t, s, size)
 			failed, told := false, 0
 			n := s.Node("n1")
-			s.OnEvent = func(x *sim.Node, e *core.Event) {
+			s.OnEvent = func(x *sim.Node, e *step.Event) {
 				failed = failed || x != n && e.After.Name == "n1" && e.After.State == wire.Failed
-				if x == n && e.Kind == core.DeclaredFailed {
+				if x == n && e.Kind == step.DeclaredFailed {
 					told++
 				}
 			}

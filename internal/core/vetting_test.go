@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/wire"
 )
@@ -17,8 +18,8 @@ func admitted(t *testing.T) *bench {
 	return b
 }
 
-func (b *bench) hasEvent(kind core.EventKind) bool {
-	return slices.ContainsFunc(b.events, func(e core.Event) bool { return e.Kind == kind })
+func (b *bench) hasEvent(kind step.EventKind) bool {
+	return slices.ContainsFunc(b.events, func(e step.Event) bool { return e.Kind == kind })
 }
 
 // Another process with the name of a member ends no probe, is no contact, and
@@ -35,11 +36,11 @@ func TestRestartNeedsAdmission(t *testing.T) {
 		}
 		user := wire.Message{Kind: protocol.User, Sender: x, Target: "self"}
 		*protocol.TargetEpoch(&user) = 1
-		if b.receive("x", user); b.hasEvent(core.Delivered) != listed || (b.m.Stats().ClaimsRefused == 0) != listed {
+		if b.receive("x", user); b.hasEvent(step.Delivered) != listed || (b.m.Stats().ClaimsRefused == 0) != listed {
 			t.Errorf("epoch %d: a message causes %+v", epoch, b.events)
 		}
 		seq, _ := b.m.Ping(b.now, "x")
-		if b.receive("x", wire.Message{Kind: protocol.Ack, Sender: x, Seq: seq}); !b.hasEvent(core.Acknowledged) {
+		if b.receive("x", wire.Message{Kind: protocol.Ack, Sender: x, Seq: seq}); !b.hasEvent(step.Acknowledged) {
 			t.Errorf("epoch %d: the ping of the user goes on", epoch)
 		}
 	}
@@ -78,7 +79,7 @@ func TestRejectedSenderBringsNoMembers(t *testing.T) {
 		case protocol.Sync:
 			b.only(protocol.Refusal)
 		case protocol.SyncReply:
-			if e := b.events; len(e) != 1 || e[0].Kind != core.Refused || e[0].Seq != seq || e[0].By != "self" || e[0].Text != "no good token" {
+			if e := b.events; len(e) != 1 || e[0].Kind != step.Refused || e[0].Seq != seq || e[0].By != "self" || e[0].Text != "no good token" {
 				t.Errorf("the join ends with %+v", e)
 			}
 		}

@@ -5,13 +5,14 @@ import (
 	"testing"
 
 	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/wire"
 )
 
 // A visitor gets the whole list and leaves no trace.
 func TestVisit(t *testing.T) {
-	stream := core.Path{Addr: "a stream", Stream: true}
+	stream := step.Path{Addr: "a stream", Stream: true}
 	admit := func(c *core.Config) {
 		c.Admit = func(m wire.Member) error {
 			if m.Token != "good" {
@@ -31,13 +32,13 @@ func TestVisit(t *testing.T) {
 	}
 	for what, test := range map[string]struct {
 		filter  bool
-		from    core.Path
+		from    step.Path
 		message wire.Message
 		answer  uint8
 		reason  string
 	}{
 		"of anybody":             {false, stream, visit(""), protocol.SyncReply, ""},
-		"by packet":              {false, core.Path{Addr: addr("x")}, visit(""), 0, ""},
+		"by packet":              {false, step.Path{Addr: addr("x")}, visit(""), 0, ""},
 		"of one who is admitted": {true, stream, visit("good", "x"), protocol.SyncReply, ""},
 		"of one who is not":      {true, stream, visit("bad", "x"), protocol.Refusal, "no good token"},
 		"for another":            {true, stream, visit("good", "y"), protocol.Refusal, "nothing is known of it"},

@@ -11,6 +11,8 @@ import (
 	"github.com/swim-go/swim/codec"
 	"github.com/swim-go/swim/disseminator"
 	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/params"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/internal/sim"
 	"github.com/swim-go/swim/internal/test/testenv"
@@ -195,7 +197,7 @@ func (w *walk) start(x *walker) {
 	x.up, x.leaving, x.left, x.joins = true, false, false, make(map[uint32]time.Duration)
 	w.logf("%s starts", x.name)
 	x.m = core.New(core.Config{
-		Params: core.LAN(), Name: x.name, Addr: addr(x.name), Epoch: uint64(w.now), Seed: w.rng.Uint64(), Rollbacks: true,
+		Params: params.LAN(), Name: x.name, Addr: addr(x.name), Epoch: uint64(w.now), Seed: w.rng.Uint64(), Rollbacks: true,
 		Selector: new(selector.RoundRobin), Disseminator: new(disseminator.Piggyback),
 		MessageSize: w.codec.Size, UpdateSize: w.codec.UpdateSize,
 		PacketBytes: budget, Streams: w.streams, MaxMembers: 16,
@@ -259,7 +261,7 @@ func (w *walk) deliver(i int) {
 	}
 	w.logf("%s receives %v of %s", to.name, msg.Kind, l.from.name)
 	before := len(w.flight)
-	to.m.Receive(w.now, core.Path{Addr: addr(l.from.name), Stream: l.stream, Bytes: len(l.data)}, &msg)
+	to.m.Receive(w.now, step.Path{Addr: addr(l.from.name), Stream: l.stream, Bytes: len(l.data)}, &msg)
 	w.collect(to, false)
 	if l.stream && !l.response {
 		w.answer(l, before)
@@ -303,7 +305,7 @@ func (w *walk) breakStream(l transit) {
 		delete(x.joins, l.seq)
 		x.m.Abandon(w.now, l.seq)
 	} else {
-		x.m.Unsent(w.now, l.seq, core.Dropped)
+		x.m.Unsent(w.now, l.seq, step.Dropped)
 	}
 	w.collect(x, false)
 }
@@ -317,11 +319,11 @@ func (w *walk) collect(x *walker, ticked bool) {
 	for _, e := range x.m.Events() {
 		w.checker.Event(x.name, &e)
 		switch e.Kind {
-		case core.Changed:
+		case step.Changed:
 			w.logf("%s: %s is %v and was %v", x.name, e.After.Name, e.After.State, e.Before.State)
-		case core.Synced, core.Unanswered, core.Refused, core.Looped:
+		case step.Synced, step.Unanswered, step.Refused, step.Looped:
 			delete(x.joins, e.Seq)
-		case core.Departed:
+		case step.Departed:
 			if x.left {
 				w.fail("the departure of %s ended twice", x.name)
 			}

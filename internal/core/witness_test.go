@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/internal/sim"
 	"github.com/swim-go/swim/internal/test/testenv"
@@ -63,8 +64,8 @@ func TestLossyMemberCondemnsNobody(t *testing.T) {
 	s.Net.Streams = false
 	s.Net.LossIn, s.Net.LossOut = map[string]float64{}, map[string]float64{}
 	var accused int
-	s.OnEvent = func(n *sim.Node, e *core.Event) {
-		if e.Kind == core.Changed && e.After.Name != "n2" {
+	s.OnEvent = func(n *sim.Node, e *step.Event) {
+		if e.Kind == step.Changed && e.After.Name != "n2" {
 			switch e.After.State {
 			case wire.Failed:
 				t.Errorf("at %v %s declares %s failed", s.Now(), n.Name, e.After.Name)
@@ -107,8 +108,8 @@ func TestCutWithOneBridge(t *testing.T) {
 		}
 	}
 	s.Run(s.Now() + 30*time.Second)
-	s.OnEvent = func(node *sim.Node, e *core.Event) {
-		if e.Kind == core.Changed && e.After.State == wire.Failed {
+	s.OnEvent = func(node *sim.Node, e *step.Event) {
+		if e.Kind == step.Changed && e.After.State == wire.Failed {
 			t.Errorf("at %v %s reports %s as failed", s.Now(), node.Name, e.After.Name)
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/node/cause"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/wire"
@@ -75,7 +76,7 @@ func (ws waiters) noteProblem(seq uint32, err error) (waiter, bool) {
 
 // joined ends the wait for an exchange of member lists with a member. The caller
 // exchanges the states of the users, or this node if the caller has gone.
-func (n *Node) joined(e *core.Event) {
+func (n *Node) joined(e *step.Event) {
 	if _, waits := n.waiters[e.Seq]; waits {
 		n.waiters.answer(e.Seq, answer{by: e.By})
 	} else if m, ok := n.directory.Member(e.By); ok {

@@ -5,7 +5,8 @@ import (
 	"errors"
 	"time"
 
-	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/params"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/node/cause"
 	"github.com/swim-go/swim/internal/node/seek"
 	"github.com/swim-go/swim/internal/node/support"
@@ -134,7 +135,7 @@ const silentTime = 10 * time.Minute
 // Namesake returns the address of another process with the name of this node,
 // if that process still runs.
 func (i Inspector) Namesake(ctx context.Context) string {
-	var other core.Namesake
+	var other step.Namesake
 	i.node.look(func() { other = i.node.machine.Namesake() })
 	if other.Addr == "" || other.Ended {
 		return ""
@@ -151,7 +152,7 @@ func (i Inspector) Namesake(ctx context.Context) string {
 			runs = o.Name == i.node.directory.Self()
 			i.node.machine.NamesakeChecked(now, runs)
 		default:
-			runs = now-latest.SeenAt < core.ConflictPeriods*i.node.cfg.Machine.ProbeInterval
+			runs = now-latest.SeenAt < params.ConflictPeriods*i.node.cfg.Machine.ProbeInterval
 		}
 	})
 	if !runs {

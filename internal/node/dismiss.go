@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/node/cause"
 	"github.com/swim-go/swim/wire"
 )
@@ -44,6 +44,6 @@ func (name neverListed) Error() string {
 
 func (neverListed) Unwrap() error { return cause.ErrUnknownMember }
 
-func (n *Node) logDismissal(e *core.Event) {
+func (n *Node) logDismissal(e *step.Event) {
 	n.Log.Info("member dismissed", "name", e.After.Name, "addr", e.After.Addr, "by", e.By)
 }

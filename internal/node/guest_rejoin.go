@@ -6,7 +6,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/layer/compat"
 	"github.com/swim-go/swim/internal/node/directory"
 	"github.com/swim-go/swim/internal/node/support"
@@ -64,8 +64,8 @@ func (s *search) step() time.Duration { return s.cfg.Machine.ReconnectInterval /
 
 // noteLost remembers a member that has failed, and forgets one that has
 // returned or left. The caller holds the lock.
-func (s *search) noteLost(e *core.Event) {
-	if e.Kind != core.Changed || s.step() <= 0 {
+func (s *search) noteLost(e *step.Event) {
+	if e.Kind != step.Changed || s.step() <= 0 {
 		return
 	}
 	s.lost.note(s.Elapsed(), &e.Before, &e.After)

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/node/cause"
 	"github.com/swim-go/swim/internal/node/port"
 	"github.com/swim-go/swim/internal/node/support"
@@ -36,7 +36,7 @@ func (n *Node) flush(in *port.Inbound) {
 const burst = 4
 
 // transmit passes on packets. Responses over a stream are for the message in.
-func (n *Node) transmit(packets []core.Packet, in *port.Inbound) {
+func (n *Node) transmit(packets []step.Packet, in *port.Inbound) {
 	for i := range packets {
 		switch p := &packets[i]; {
 		case p.Stream && p.Reply:
@@ -56,7 +56,7 @@ func (n *Node) transmit(packets []core.Packet, in *port.Inbound) {
 
 // send sends a packet as it is. If a request is not sent, the Machine is told
 // later, since its outputs are still being passed on.
-func (n *Node) send(p *core.Packet, direct, unknown bool) {
+func (n *Node) send(p *step.Packet, direct, unknown bool) {
 	m, err := p.Msg, n.port.Send(p, direct, unknown)
 	if err == nil || !protocol.AwaitsResponse(m.Kind, m.Seq) {
 		return
@@ -72,13 +72,13 @@ func (n *Node) send(p *core.Packet, direct, unknown bool) {
 }
 
 // publish passes on an event that is not a change of a member.
-func (n *Node) publish(e *core.Event, in *port.Inbound) {
+func (n *Node) publish(e *step.Event, in *port.Inbound) {
 	switch e.Kind {
-	case core.Changed, core.RowChanged:
+	case step.Changed, step.RowChanged:
 		if n.search != nil {
 			n.search.noteLost(e)
 		}
-		if e.Kind == core.Changed {
+		if e.Kind == step.Changed {
 			n.states.noteChange(&e.Before, &e.After)
 			n.noteSharedAddress(&e.After, in)
 		}
@@ -93,37 +93,37 @@ func (n *Node) publish(e *core.Event, in *port.Inbound) {
 		} else {
 			n.watches.NoteChange(e.After.Name)
 		}
-	case core.RolledBack:
+	case step.RolledBack:
 		n.rolledBack(e.By)
-	case core.Synced:
+	case step.Synced:
 		n.joined(e)
-	case core.Unanswered:
+	case step.Unanswered:
 		err := cmp.Or(n.waiters[e.Seq].problem, cause.ErrUnanswered)
 		if e.By != "" {
 			err = cause.ErrNamesake
 		}
 		n.waiters.answer(e.Seq, answer{err: err})
-	case core.Looped:
+	case step.Looped:
 		n.waiters.answer(e.Seq, answer{err: cause.ErrSelf})
-	case core.Refused:
+	case step.Refused:
 		n.rejected(e)
-	case core.Departed:
+	case step.Departed:
 		close(n.left)
-	case core.Acknowledged:
+	case step.Acknowledged:
 		n.waiters.answer(e.Seq, answer{by: e.By, took: e.Took})
-	case core.Knocked:
+	case step.Knocked:
 		if n.waiters[e.Seq].knocked != nil { // any node can cause it, so it ends no other request
 			n.waiters.answer(e.Seq, knocked(&in.Msg))
 		}
-	case core.NotTaken:
+	case step.NotTaken:
 		n.waiters.answer(e.Seq, answer{err: fmt.Errorf("%w: %q", cause.ErrNoDelegate, e.By)})
-	case core.Undelivered:
+	case step.Undelivered:
 		n.waiters.answer(e.Seq, answer{err: cause.ErrUnconfirmed, problem: n.waiters[e.Seq].problem})
-	case core.StateDue:
+	case step.StateDue:
 		n.states.begin(e.After, false)
-	case core.AddressChecked:
+	case step.AddressChecked:
 		n.addressChecked(e)
-	case core.Conflicted:
+	case step.Conflicted:
 		n.Log.Warn("another process uses this node's name", "name", e.After.Name, "addr", e.After.Addr)
 	default:
 		n.logEvent(e)
@@ -149,14 +149,14 @@ func (n *Node) rolledBack(by string) {
 }
 
 // logEvent logs the events about the network around this node.
-func (n *Node) logEvent(e *core.Event) {
+func (n *Node) logEvent(e *step.Event) {
 	switch e.Kind {
-	case core.Isolated:
+	case step.Isolated:
 		n.Log.Warn("isolated: no packets from other members", "members", e.Count,
 			"remedy", n.addressRemedy("none of them answers; check the network in both directions"))
-	case core.Reconnected:
+	case step.Reconnected:
 		n.Log.Info("reconnected: packets from other members arrive again")
-	case core.DeclaredFailed:
+	case step.DeclaredFailed:
 		if n.MayWarn() {
 			by := []any{"by", e.By}
 			if e.By == "" { // it was gossip
@@ -164,27 +164,27 @@ func (n *Node) logEvent(e *core.Event) {
 			}
 			n.Log.Warn("other members declared this node failed: what it knows may be stale", by...)
 		}
-	case core.PacketsBlocked:
+	case step.PacketsBlocked:
 		n.Log.Warn("no packets arrive, but members respond over streams",
 			"remedy", n.addressRemedy("let firewalls pass UDP as well as TCP to the port of each node"))
-	case core.StreamsBlocked:
+	case step.StreamsBlocked:
 		if n.MayWarn() {
 			n.Log.Warn("a member responds to packets, but not over streams", "member", e.After.Name, "addr", e.After.Addr,
 				"remedy", "let firewalls pass TCP as well as UDP to the port of each node")
 		}
-	case core.Moved:
+	case step.Moved:
 		n.Log.Warn("announcing another address of this host, since the first one is not reached", "addr", e.Text, "by", e.By,
 			"remedy", "none, or set Config.Advertise to choose one")
-	case core.Dismissed:
+	case step.Dismissed:
 		n.logDismissal(e)
-	case core.Barred:
+	case step.Barred:
 		n.Log.Warn("declared failed again: return delayed", "delay", time.Duration(e.Count)*time.Second)
 	}
 }
 
 // rejected reports a node that was rejected: this one by a member, or another by
 // this one.
-func (n *Node) rejected(e *core.Event) {
+func (n *Node) rejected(e *step.Event) {
 	switch e.By {
 	case "":
 		n.port.NoteRefusal(e.After.Addr, "Refused")

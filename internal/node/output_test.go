@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/node/cause"
 	"github.com/swim-go/swim/internal/node/port"
 	"github.com/swim-go/swim/internal/protocol"
@@ -50,7 +50,7 @@ func TestUnsentRequestsAreReported(t *testing.T) {
 					for test.full && len(n.failures) < maxFailures {
 						n.failures <- port.Failure{}
 					}
-					n.transmit([]core.Packet{{To: "b", Msg: &test.msg}}, nil)
+					n.transmit([]step.Packet{{To: "b", Msg: &test.msg}}, nil)
 					var failures []port.Failure
 					for len(n.failures) > 0 {
 						if f := <-n.failures; f.Seq != 0 {
@@ -77,21 +77,21 @@ func TestCauseOfFailure(t *testing.T) {
 	for _, test := range []struct {
 		stream bool
 		err    error
-		want   core.Cause
+		want   step.Cause
 	}{
-		{false, errNoRoute, core.Unrouted},
-		{false, syscall.ECONNREFUSED, core.Unrouted},
-		{true, syscall.ECONNREFUSED, core.PortClosed},
-		{true, cause.ErrBusy, core.Crowded},
-		{true, rejected(cause.ErrRate), core.Crowded},
-		{true, rejected(cause.ErrCrowded), core.Crowded},
-		{true, syscall.EMFILE, core.Crowded},
-		{true, syscall.EADDRNOTAVAIL, core.Crowded},
-		{true, syscall.EADDRINUSE, core.Crowded},
-		{true, syscall.ECONNRESET, core.Dropped},
-		{true, cause.ErrRejected, core.Dropped},
-		{true, cause.ErrUnanswered, core.GivenUp},
-		{true, cause.DialError{Err: context.DeadlineExceeded}, core.GivenUp},
+		{false, errNoRoute, step.Unrouted},
+		{false, syscall.ECONNREFUSED, step.Unrouted},
+		{true, syscall.ECONNREFUSED, step.PortClosed},
+		{true, cause.ErrBusy, step.Crowded},
+		{true, rejected(cause.ErrRate), step.Crowded},
+		{true, rejected(cause.ErrCrowded), step.Crowded},
+		{true, syscall.EMFILE, step.Crowded},
+		{true, syscall.EADDRNOTAVAIL, step.Crowded},
+		{true, syscall.EADDRINUSE, step.Crowded},
+		{true, syscall.ECONNRESET, step.Dropped},
+		{true, cause.ErrRejected, step.Dropped},
+		{true, cause.ErrUnanswered, step.GivenUp},
+		{true, cause.DialError{Err: context.DeadlineExceeded}, step.GivenUp},
 	} {
 		f := port.Failure{Stream: test.stream, Err: fmt.Errorf("wrapped: %w", test.err)}
 		if got := reasonOf(f); got != test.want {

@@ -3,7 +3,7 @@ package node
 import (
 	"time"
 
-	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/pathsize"
 )
 
@@ -17,7 +17,7 @@ func (c *Config) safeBytes() int {
 }
 
 // sendPacket sends a packet of a Machine, in parts if paths are narrow.
-func (n *Node) sendPacket(p *core.Packet, direct, unknown bool) {
+func (n *Node) sendPacket(p *step.Packet, direct, unknown bool) {
 	// Parts would exceed the limit of a response to an unknown source.
 	if unknown || !n.paths.IsLong(p.Msg) || !n.paths.Split(n.now(), p) {
 		n.send(p, direct, unknown)

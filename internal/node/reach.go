@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/node/port"
 	"github.com/swim-go/swim/internal/node/support"
 	"github.com/swim-go/swim/internal/protocol"
@@ -48,7 +48,7 @@ func (n *Node) awaitCheck(ctx context.Context) {
 
 // addressChecked reports the result of a check to the user, if it is news or Join
 // waits for it.
-func (n *Node) addressChecked(e *core.Event) {
+func (n *Node) addressChecked(e *step.Event) {
 	before, waits := n.check.unreached, n.check.ended != nil
 	if waits {
 		close(n.check.ended)

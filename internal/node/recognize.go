@@ -7,7 +7,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/swim-go/swim/internal/core"
 	"github.com/swim-go/swim/internal/node/cause"
 	"github.com/swim-go/swim/internal/node/seek"
 	"github.com/swim-go/swim/internal/node/snapshot"
@@ -62,7 +61,7 @@ func (n *Node) askName(ctx context.Context, addr string, dialTime time.Duration)
 	ask := func() {
 		a := answer{err: support.ErrNotReturned}
 		defer func() { answers <- a }()
-		request := &wire.Message{Kind: protocol.Compare, Sender: n.directory.Sender(), Payload: core.KnockDigests}
+		request := &wire.Message{Kind: protocol.Compare, Sender: n.directory.Sender(), Payload: protocol.KnockDigests}
 		response, err := n.port.Ask(ctx, dialTime, addr, request)
 		if a.err = err; err == nil {
 			a = knocked(response)

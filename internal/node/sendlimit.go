@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"sync"
 
-	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/params"
 	"github.com/swim-go/swim/internal/node/cause"
 )
 
@@ -28,7 +28,7 @@ func (l *sendLimits) enter(ctx context.Context, name string, closing <-chan stru
 	l.mu.Lock()
 	own := l.byName[name]
 	if own == nil {
-		own = &sendLimit{slots: make(chan struct{}, core.MaxUnconfirmed)}
+		own = &sendLimit{slots: make(chan struct{}, params.MaxUnconfirmed)}
 		l.byName[name] = own
 	}
 	own.calls++
@@ -44,7 +44,7 @@ func (l *sendLimits) enter(ctx context.Context, name string, closing <-chan stru
 	case own.slots <- struct{}{}:
 		return func() { <-own.slots; end() }, nil
 	case <-ctx.Done():
-		err = fmt.Errorf("swim: nothing was sent, because %d messages to %q wait for a confirmation: %w", core.MaxUnconfirmed, name, ctx.Err())
+		err = fmt.Errorf("swim: nothing was sent, because %d messages to %q wait for a confirmation: %w", params.MaxUnconfirmed, name, ctx.Err())
 	case <-closing:
 		err = cause.ErrClosed
 	}

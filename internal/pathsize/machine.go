@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/wire"
 )
@@ -61,7 +62,7 @@ type Machine struct {
 	checks, sized uint32 // the indexes of the last numbers in both ranges
 	padding       []byte
 	parts         []*part // the memory of packets
-	packets       []core.Packet
+	packets       []step.Packet
 }
 
 // check is a pending check. It has no name if there is none.
@@ -90,7 +91,7 @@ func (m *Machine) Deadline() time.Duration { return m.due }
 func (m *Machine) Checking() bool { return m.check.Name != "" }
 
 // Packets returns the packets to send after the last input.
-func (m *Machine) Packets() []core.Packet { return m.packets }
+func (m *Machine) Packets() []step.Packet { return m.packets }
 
 // noteLong schedules a check after a long packet.
 func (m *Machine) noteLong(now time.Duration, to string) {

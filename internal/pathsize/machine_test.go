@@ -10,6 +10,8 @@ import (
 	"github.com/swim-go/swim/codec"
 	"github.com/swim-go/swim/disseminator"
 	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/params"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/selector"
 	"github.com/swim-go/swim/wire"
@@ -25,22 +27,22 @@ var (
 // newMachine returns the Machine of a node that knows peer.
 func newMachine() *Machine {
 	cfg := &core.Config{
-		Params: core.LAN(), Name: "a", Addr: "at a", Epoch: 1, Selector: new(selector.RoundRobin), Disseminator: new(disseminator.Piggyback),
+		Params: params.LAN(), Name: "a", Addr: "at a", Epoch: 1, Selector: new(selector.RoundRobin), Disseminator: new(disseminator.Piggyback),
 		MessageSize: msgpack.Size, UpdateSize: msgpack.UpdateSize, PacketBytes: packetBytes, Streams: true, MaxMembers: 8,
 		Mark: func() uint32 { return 0 },
 	}
 	members := core.New(*cfg, 0)
-	members.Receive(0, core.Path{Addr: peer.Addr}, &wire.Message{Kind: protocol.SyncReply, Sender: wire.Sender{Name: "b", Epoch: 1}, Updates: []wire.Update{{Member: peer}}})
+	members.Receive(0, step.Path{Addr: peer.Addr}, &wire.Message{Kind: protocol.SyncReply, Sender: wire.Sender{Name: "b", Epoch: 1}, Updates: []wire.Update{{Member: peer}}})
 	return new(New(cfg, members, safeBytes))
 }
 
 // withUpdates returns a packet to peer with one update for each size of metadata.
-func withUpdates(kind uint8, sizes ...int) *core.Packet {
+func withUpdates(kind uint8, sizes ...int) *step.Packet {
 	msg := &wire.Message{Kind: kind, Seq: 7, Target: "b"}
 	for i, size := range sizes {
 		msg.Updates = append(msg.Updates, wire.Update{Member: wire.Member{Name: fmt.Sprint(i), Meta: strings.Repeat("x", size)}})
 	}
-	return &core.Packet{To: peer.Addr, Msg: msg}
+	return &step.Packet{To: peer.Addr, Msg: msg}
 }
 
 // outline describes the packets of the last input.
@@ -115,11 +117,11 @@ func TestOneCheckInEachPeriod(t *testing.T) {
 }
 
 func TestSplit(t *testing.T) {
-	broadcasts := &core.Packet{To: peer.Addr, Msg: &wire.Message{Kind: protocol.Broadcast}}
+	broadcasts := &step.Packet{To: peer.Addr, Msg: &wire.Message{Kind: protocol.Broadcast}}
 	for _, size := range []int{150, 150, 600} {
 		broadcasts.Msg.Broadcasts = append(broadcasts.Msg.Broadcasts, wire.Broadcast{Payload: make([]byte, size)})
 	}
-	for want, p := range map[string]*core.Packet{
+	for want, p := range map[string]*step.Packet{
 		"ping 2, gossip 1":                           withUpdates(protocol.Ping, 180, 180, 180),
 		"sync 1, sync-reply 1 long":                  withUpdates(protocol.Sync, 150, 600),
 		"gossip 1 long, ping 1 stream, gossip 1":     withUpdates(protocol.Gossip, 600, 150),

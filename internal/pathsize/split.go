@@ -3,7 +3,7 @@ package pathsize
 import (
 	"time"
 
-	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/wire"
 )
@@ -32,7 +32,7 @@ func (m *Machine) add(to string, msg wire.Message) *part {
 	}
 	p := m.parts[i]
 	p.Message = msg
-	m.packets = append(m.packets, core.Packet{To: to, Msg: &p.Message})
+	m.packets = append(m.packets, step.Packet{To: to, Msg: &p.Message})
 	return p
 }
 
@@ -52,7 +52,7 @@ func (m *Machine) IsLong(msg *wire.Message) bool {
 
 // Split takes a long packet of another Machine, and reports whether Packets
 // replace it. Otherwise it has to be sent as it is.
-func (m *Machine) Split(now time.Duration, p *core.Packet) bool {
+func (m *Machine) Split(now time.Duration, p *step.Packet) bool {
 	m.ClearOutputs()
 	switch {
 	case now >= m.narrowUntil:
@@ -78,7 +78,7 @@ func fit[E any](m *Machine, msg *wire.Message, field *[]E, all []E) (count int) 
 	return count
 }
 
-func (m *Machine) splitBroadcasts(p *core.Packet) {
+func (m *Machine) splitBroadcasts(p *step.Packet) {
 	for rest := p.Msg.Broadcasts; len(rest) > 0; {
 		short := m.add(p.To, *p.Msg)
 		count := fit(m, &short.Message, &short.Broadcasts, rest)
@@ -95,7 +95,7 @@ func (m *Machine) splitBroadcasts(p *core.Packet) {
 
 // splitUpdates leaves a message as many updates as fit, and puts the other
 // updates into messages that need no response.
-func (m *Machine) splitUpdates(now time.Duration, p *core.Packet) {
+func (m *Machine) splitUpdates(now time.Duration, p *step.Packet) {
 	first := m.add(p.To, *p.Msg)
 	rest := p.Msg.Updates[fit(m, &first.Message, &first.Updates, p.Msg.Updates):]
 	if first.Kind == protocol.Gossip && len(first.Updates) == 0 {

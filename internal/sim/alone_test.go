@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/step"
 )
 
 // withoutPackets returns a cluster in which only streams pass.
@@ -38,8 +38,8 @@ func TestGhostFailsWithoutPackets(t *testing.T) {
 func TestVerdictIsToldWithoutPackets(t *testing.T) {
 	s := withoutPackets(1, 2)
 	told := map[string]bool{}
-	s.OnEvent = func(n *Node, e *core.Event) {
-		if e.Kind == core.DeclaredFailed {
+	s.OnEvent = func(n *Node, e *step.Event) {
+		if e.Kind == step.DeclaredFailed {
 			told[n.Name] = true
 		}
 	}

@@ -3,6 +3,7 @@ package sim
 import (
 	"github.com/swim-go/swim/internal/broadcast"
 	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/wire"
 )
@@ -42,7 +43,7 @@ func (s *Sim) settleBroadcasts(n *Node) {
 }
 
 // input gives a message to the Machine of a node that it is for, and uses the outputs.
-func (s *Sim) input(n *Node, from core.Path, msg *wire.Message) {
+func (s *Sim) input(n *Node, from step.Path, msg *wire.Message) {
 	if n.B != nil && protocol.IsBroadcast(msg.Kind) {
 		n.B.Receive(n.clock(s.now), from, msg)
 		s.settleBroadcasts(n)
@@ -57,8 +58,8 @@ func (s *Sim) input(n *Node, from core.Path, msg *wire.Message) {
 }
 
 // noteChange tells the broadcasts of a node about a change of a member.
-func (s *Sim) noteChange(n *Node, e *core.Event) {
-	if n.B != nil && (e.Kind == core.Changed && !e.Private || e.Kind == core.RowChanged) {
+func (s *Sim) noteChange(n *Node, e *step.Event) {
+	if n.B != nil && (e.Kind == step.Changed && !e.Private || e.Kind == step.RowChanged) {
 		n.B.MemberChanged(n.clock(s.now), &e.Before, &e.After)
 	}
 }

@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/wire"
 )
@@ -24,7 +24,7 @@ func TestAForgedBroadcastSilencesNobody(t *testing.T) {
 	}
 	a.ignored = "forged"
 	forged := wire.Broadcast{Origin: victim.Name, Epoch: victim.M.Local().Epoch, Seq: 1 << 62, Channel: "chat", Payload: []byte(a.ignored)}
-	s.Inject(s.nodes[2], core.Path{Addr: liar.Addr}, &wire.Message{
+	s.Inject(s.nodes[2], step.Path{Addr: liar.Addr}, &wire.Message{
 		Kind: protocol.Broadcast, Sender: wire.Sender{Name: liar.Name, Epoch: liar.M.Local().Epoch}, Broadcasts: []wire.Broadcast{forged},
 	})
 	s.Run(s.Now() + 5*time.Second)

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim/internal/broadcast"
-	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/wire"
 )
@@ -188,13 +188,13 @@ func TestReliableSends(t *testing.T) {
 		s.Net.Loss, s.Net.Duplicate, s.Net.StreamLoss = 0.3, 0.2, 0.1
 		got, acked := map[string]int{}, map[uint32]bool{}
 		var lost int
-		s.OnEvent = func(n *Node, e *core.Event) {
+		s.OnEvent = func(n *Node, e *step.Event) {
 			switch e.Kind {
-			case core.Delivered:
+			case step.Delivered:
 				got[n.Name+" "+string(e.Payload)]++
-			case core.Acknowledged:
+			case step.Acknowledged:
 				acked[e.Seq] = true
-			case core.Undelivered:
+			case step.Undelivered:
 				lost++
 			}
 		}

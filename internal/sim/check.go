@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/wire"
 )
@@ -56,13 +56,13 @@ func Watch(s *Sim, fail func(problem string)) *Checker {
 			onInput(n, ticked)
 		}
 	}
-	s.OnEvent = func(n *Node, e *core.Event) {
+	s.OnEvent = func(n *Node, e *step.Event) {
 		c.Event(n.Name, e)
 		if onEvent != nil {
 			onEvent(n, e)
 		}
 	}
-	s.OnPacket = func(n *Node, p *core.Packet) {
+	s.OnPacket = func(n *Node, p *step.Packet) {
 		if n.inbox.ahead == 0 && !s.backlog { // the responses to the backlog of a stall or a clog are no loop
 			c.Rate(n.Name, s.now)
 		}
@@ -114,8 +114,8 @@ func (c *Checker) Tick(node string, now, deadline time.Duration) {
 }
 
 // Event checks a change of a node's belief. Call Local before it.
-func (c *Checker) Event(node string, e *core.Event) {
-	if e.Kind != core.Changed {
+func (c *Checker) Event(node string, e *step.Event) {
+	if e.Kind != step.Changed {
 		return
 	}
 	c.Transitions++
@@ -156,7 +156,7 @@ func (c *Checker) Event(node string, e *core.Event) {
 
 // Packet checks a packet that a node sends. size is its length, and budget the maximum
 // of a datagram.
-func (c *Checker) Packet(node string, p *core.Packet, budget, size int) {
+func (c *Checker) Packet(node string, p *step.Packet, budget, size int) {
 	if !p.Stream && size > budget {
 		c.failf("%s sends %d bytes of %v in a datagram, and the budget is %d", node, size, protocol.KindName(p.Msg.Kind), budget)
 	}

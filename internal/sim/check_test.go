@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/wire"
 )
@@ -25,12 +25,12 @@ func member(name string, incarnation uint32, s wire.State) wire.Member {
 	return wire.Member{Name: name, Addr: "x", Epoch: 1, Incarnation: incarnation, State: s}
 }
 
-func change(before, after wire.Member) *core.Event {
-	return &core.Event{Kind: core.Changed, Before: before, After: after}
+func change(before, after wire.Member) *step.Event {
+	return &step.Event{Kind: step.Changed, Before: before, After: after}
 }
 
-func gossip(updates ...wire.Update) *core.Packet {
-	return &core.Packet{To: "x", Msg: &wire.Message{
+func gossip(updates ...wire.Update) *step.Packet {
+	return &step.Packet{To: "x", Msg: &wire.Message{
 		Kind: protocol.Gossip, Sender: wire.Sender{Name: "a", Epoch: 1}, Updates: updates,
 	}}
 }
@@ -119,7 +119,7 @@ func TestCheckerPasses(t *testing.T) {
 	for i := 1; i < len(at); i++ {
 		c.Event("a", change(at[i-1], at[i]))
 	}
-	c.Event("a", &core.Event{Kind: core.Synced})
+	c.Event("a", &step.Event{Kind: step.Synced})
 	c.Tick("a", 1, 2)
 	c.MaxRate = 3
 	for second := range 3 {
@@ -148,8 +148,8 @@ func TestWatchSeesEverything(t *testing.T) {
 			ticks++
 		}
 	}
-	s.OnEvent = func(*Node, *core.Event) { events++ }
-	s.OnPacket = func(*Node, *core.Packet) { packets++ }
+	s.OnEvent = func(*Node, *step.Event) { events++ }
+	s.OnPacket = func(*Node, *step.Packet) { packets++ }
 	var problems []string
 	c := Watch(s, func(p string) { problems = append(problems, p) })
 	c.MaxRate = 2
@@ -180,7 +180,7 @@ func TestDisagreement(t *testing.T) {
 		m := s.Node(name).M.Local()
 		m.State = state
 		msg := wire.Message{Kind: protocol.Gossip, Sender: wire.Sender{Name: "z"}, Updates: []wire.Update{{Member: m}}}
-		s.Inject(s.Node("a"), core.Path{Addr: "10.9.9.9:1"}, &msg)
+		s.Inject(s.Node("a"), step.Path{Addr: "10.9.9.9:1"}, &msg)
 	}
 	for want, spoil := range map[string]func(s *Sim){
 		"":               func(*Sim) {},

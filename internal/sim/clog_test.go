@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/wire"
@@ -16,7 +16,7 @@ import (
 // numbers that arrive at a node from then on, in order.
 func numbers(s *Sim, from, to *Node, first, last uint32) {
 	for seq := first; seq <= last; seq++ {
-		s.send(from, &core.Packet{To: to.Addr, Msg: &wire.Message{
+		s.send(from, &step.Packet{To: to.Addr, Msg: &wire.Message{
 			Kind: protocol.User, Seq: seq, Payload: []byte{byte(seq)}, Sender: wire.Sender{Name: from.Name, Epoch: 1},
 			Target: to.Name, Digest: to.M.Local().Epoch,
 		}})
@@ -28,8 +28,8 @@ func arrivals(s *Sim, at *Node, known ...*Node) *[]uint32 {
 		s.Introduce([]*Node{at, n})
 	}
 	var seqs []uint32
-	s.OnEvent = func(n *Node, e *core.Event) {
-		if n == at && e.Kind == core.Delivered {
+	s.OnEvent = func(n *Node, e *step.Event) {
+		if n == at && e.Kind == step.Delivered {
 			seqs = append(seqs, uint32(e.Payload[0]))
 		}
 	}

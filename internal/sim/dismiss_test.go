@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/test/testenv"
 )
 
@@ -15,8 +15,8 @@ func TestDismissalSpreadsAndSettles(t *testing.T) {
 	for _, streams := range []bool{true, false} {
 		s, told := New(1), make(map[string]int)
 		s.Net.Streams, s.Net.Loss = streams, 0.02
-		s.OnEvent = func(n *Node, e *core.Event) {
-			if e.Kind == core.Dismissed {
+		s.OnEvent = func(n *Node, e *step.Event) {
+			if e.Kind == step.Dismissed {
 				told[n.Name]++
 			}
 		}

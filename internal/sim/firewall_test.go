@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/wire"
@@ -45,9 +45,9 @@ func TestFirewalls(t *testing.T) {
 func behindFirewall(t *testing.T, seed uint64, size int, packets bool, firewall func(from, to string) bool) {
 	s := New(seed)
 	s.Net.StreamTime = StreamTime
-	s.OnEvent = func(n *Node, e *core.Event) {
+	s.OnEvent = func(n *Node, e *step.Event) {
 		about := s.Node(e.After.Name)
-		if e.Kind == core.Changed && e.After.State == wire.Failed && protocol.Live(e.Before.State) && about.Up() && n.Up() && about.M.Local().Epoch == e.After.Epoch {
+		if e.Kind == step.Changed && e.After.State == wire.Failed && protocol.Live(e.Before.State) && about.Up() && n.Up() && about.M.Local().Epoch == e.After.Epoch {
 			t.Errorf("seed %d, %v: %s declared %s failed, which is healthy: %v", seed, s.Now(), n.Name, about.Name, e.Reason)
 		}
 	}
@@ -86,7 +86,7 @@ func TestSoundNetworkNeedsFewStreams(t *testing.T) {
 	cluster(s, 10)
 	s.Run(10 * time.Second)
 	checks := make(map[string]int)
-	s.OnPacket = func(n *Node, p *core.Packet) {
+	s.OnPacket = func(n *Node, p *step.Packet) {
 		switch {
 		case !p.Stream || p.Reply:
 		case p.Msg.Kind == protocol.Compare:

@@ -6,7 +6,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/params"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/wire"
 )
@@ -19,7 +20,7 @@ func TestFreezesBuryNobodyElse(t *testing.T) {
 	testenv.Long(t)
 	var sum frozenRun
 	seeds := eachSeed(testenv.FirstSeed(), len(testenv.Seeds(24, 48)), func(seed uint64) {
-		r := freezes(t, seed, core.LAN())
+		r := freezes(t, seed, params.LAN())
 		if r.wrong != "" {
 			t.Fatalf("%s\n%s", r.wrong, replay(t, seed))
 		}
@@ -49,7 +50,7 @@ type frozenRun struct {
 	disagree    string // in the end
 }
 
-func freezes(t *testing.T, seed uint64, params core.Params) (r frozenRun) {
+func freezes(t *testing.T, seed uint64, params params.Params) (r frozenRun) {
 	s := New(seed)
 	s.Params = params
 	s.TimersFirst, s.Unnoticed = seed%2 == 1, seed%3 > 0
@@ -62,10 +63,10 @@ func freezes(t *testing.T, seed uint64, params core.Params) (r frozenRun) {
 	checker := Watch(s, func(problem string) { t.Fatalf("at %v: %s\n%s", s.Now(), problem, replay(t, seed)) })
 	stalls := map[string]bool{}
 	onEvent := s.OnEvent
-	s.OnEvent = func(n *Node, e *core.Event) {
+	s.OnEvent = func(n *Node, e *step.Event) {
 		onEvent(n, e)
 		switch {
-		case e.Kind != core.Changed, e.Before.State == 0:
+		case e.Kind != step.Changed, e.Before.State == 0:
 		case stalls[e.After.Name]:
 			if e.After.State == wire.Failed {
 				r.failures++

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/wire"
 )
@@ -52,8 +52,8 @@ func returnLate(t *testing.T, seed uint64, size int, away string) {
 		}
 	}
 	s.Run(s.Now() + 10*time.Minute)
-	s.OnEvent = func(by *Node, e *core.Event) {
-		if e.Kind == core.Changed && gone[e.After.Name] && (by != n || e.After.State == wire.Alive) {
+	s.OnEvent = func(by *Node, e *step.Event) {
+		if e.Kind == step.Changed && gone[e.After.Name] && (by != n || e.After.State == wire.Alive) {
 			t.Errorf("seed %d: %s says %s is %v", seed, by.Name, e.After.Name, e.After.State)
 		}
 	}

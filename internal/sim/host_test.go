@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/wire"
@@ -37,8 +38,8 @@ func TestNodesTakeTurnsOnAHost(t *testing.T) {
 	s.Run(20 * time.Second)
 	s.nodes[1].Host, s.nodes[2].Host = host, host
 	var known []time.Duration
-	s.OnEvent = func(n *Node, e *core.Event) {
-		if e.Kind == core.Changed && e.After.Meta == "new" {
+	s.OnEvent = func(n *Node, e *step.Event) {
+		if e.Kind == step.Changed && e.After.Meta == "new" {
 			known = append(known, s.now)
 		}
 	}
@@ -73,8 +74,8 @@ func TestStormEnds(t *testing.T) {
 		s.SocketBytes, s.Net.StreamTime = 128<<10, StreamTime
 		s.Configure = func(n *Node, cfg *core.Config) { cfg.Meta = fmt.Sprintf("%064d", n.number) }
 		failures := 0
-		s.OnEvent = func(_ *Node, e *core.Event) {
-			if e.Kind == core.Changed && protocol.Live(e.Before.State) && e.After.State == wire.Failed {
+		s.OnEvent = func(_ *Node, e *step.Event) {
+			if e.Kind == step.Changed && protocol.Live(e.Before.State) && e.After.State == wire.Failed {
 				failures++
 			}
 		}
@@ -116,8 +117,8 @@ func TestHealingSuspectsFewOfTheOwnSide(t *testing.T) {
 		s.Run(s.now + cut)
 		s.Net.Heal()
 		accused := map[wire.State]int{}
-		s.OnEvent = func(n *Node, e *core.Event) {
-			if e.Kind == core.Changed && e.After.State != e.Before.State && s.Node(e.After.Name).number%2 == n.number%2 {
+		s.OnEvent = func(n *Node, e *step.Event) {
+			if e.Kind == step.Changed && e.After.State != e.Before.State && s.Node(e.After.Name).number%2 == n.number%2 {
 				accused[e.After.State]++
 			}
 		}

@@ -1,7 +1,7 @@
 package sim
 
 import (
-	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/wire"
 )
@@ -24,7 +24,7 @@ func (s *Sim) Introduce(nodes []*Node) {
 		}
 		self := teller.Machine.Local()
 		msg.Sender = wire.Sender{Name: self.Name, Epoch: self.Epoch, Incarnation: self.Incarnation}
-		s.Inject(n, core.Path{Addr: teller.Addr, Stream: true}, &msg)
+		s.Inject(n, step.Path{Addr: teller.Addr, Stream: true}, &msg)
 		// With its next input the Machine frees as many events, which take far more
 		// memory than its table.
 		n.Machine.Tick(n.clock(s.now))

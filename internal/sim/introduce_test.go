@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/step"
 )
 
 // together starts n nodes that know each other.
@@ -26,7 +26,7 @@ func TestIntroduce(t *testing.T) {
 			t.Fatalf("%d nodes at %v: %s", n, s.Now(), problem)
 		}
 		packets := 0
-		s.OnPacket = func(_ *Node, p *core.Packet) { packets += len(p.Msg.Updates) }
+		s.OnPacket = func(_ *Node, p *step.Packet) { packets += len(p.Msg.Updates) }
 		s.Run(10 * time.Second)
 		if problem := Disagreement(s); problem != "" || packets > 0 {
 			t.Errorf("%d nodes, 10 s later: %d claims sent; %s", n, packets, problem)

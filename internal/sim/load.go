@@ -1,7 +1,7 @@
 package sim
 
 import (
-	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/wire"
 )
 
@@ -15,7 +15,7 @@ type load struct {
 	life     int     // of the receiver when a stream was used
 	result   result  // replaces the message
 	held     bool    // it has waited at a clog
-	path     core.Path
+	path     step.Path
 	msg      wire.Message
 }
 
@@ -33,7 +33,7 @@ func (s *Sim) newLoad(from, to *Node) *load {
 		s.loads = append(s.loads, l)
 	}
 	l.from, l.to, l.stream, l.result, l.held, l.bytes = from, to, nil, noResult, false, 0
-	l.path = core.Path{Addr: from.Addr}
+	l.path = step.Path{Addr: from.Addr}
 	if from.identified {
 		l.path.Identity = from.Name
 	}

@@ -4,7 +4,7 @@ import (
 	"iter"
 	"time"
 
-	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/wire"
 )
 
@@ -13,7 +13,7 @@ import (
 // one; [Sim.NewMachine] may make others.
 type Machine interface {
 	// Receive takes a message. The Machine must not keep msg or change it.
-	Receive(now time.Duration, from core.Path, msg *wire.Message)
+	Receive(now time.Duration, from step.Path, msg *wire.Message)
 	// Tick runs the timers that are due at now, and Deadline returns the time of the
 	// next one.
 	Tick(now time.Duration)
@@ -26,8 +26,8 @@ type Machine interface {
 	SetMeta(now time.Duration, meta string)
 
 	// Packets and Events are the outputs of the last input.
-	Packets() []core.Packet
-	Events() []core.Event
+	Packets() []step.Packet
+	Events() []step.Event
 
 	// Local returns the local member, and Members all members, the local one first.
 	Local() wire.Member

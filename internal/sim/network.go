@@ -4,7 +4,7 @@ import (
 	"math/rand/v2"
 	"time"
 
-	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/step"
 )
 
 // Network has the faults of the network. The fields may change between steps and
@@ -104,7 +104,7 @@ func drops(firewall func(from, to string) bool, from, to *Node) bool {
 func hits(rng *rand.Rand, p float64) bool { return p > 0 && rng.Float64() < p }
 
 // send sends a packet of a node, or holds it if the node is blocked.
-func (s *Sim) send(from *Node, p *core.Packet) {
+func (s *Sim) send(from *Node, p *step.Packet) {
 	if from.stall == blocked {
 		from.hold(p)
 		return
@@ -114,13 +114,13 @@ func (s *Sim) send(from *Node, p *core.Packet) {
 
 // outgoing is a message that leaves its host.
 type outgoing struct {
-	*core.Packet
+	*step.Packet
 	bytes int
 	delay time.Duration // by the processor and the link
 }
 
 // forward puts a packet on the network.
-func (s *Sim) forward(from *Node, p *core.Packet) {
+func (s *Sim) forward(from *Node, p *step.Packet) {
 	if s.OnPacket != nil {
 		s.OnPacket(from, p)
 	}

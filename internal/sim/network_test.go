@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/wire"
@@ -24,7 +24,7 @@ func pair() (s *Sim, a, b *Node) {
 func post(s *Sim, from, to *Node, n int, stream bool) uint64 {
 	before := to.Received.ByKind[protocol.User]
 	for range n {
-		s.send(from, &core.Packet{To: to.Addr, Stream: stream, Msg: &wire.Message{
+		s.send(from, &step.Packet{To: to.Addr, Stream: stream, Msg: &wire.Message{
 			Kind: protocol.User, Sender: wire.Sender{Name: from.Name, Epoch: 1},
 		}})
 	}
@@ -98,8 +98,8 @@ func TestDelays(t *testing.T) {
 				at = append(at, s.Now())
 			}
 		}
-		s.send(a, &core.Packet{To: b.Addr, Msg: &wire.Message{Kind: protocol.User, Sender: wire.Sender{Name: "a", Epoch: 1}}})
-		s.send(a, &core.Packet{To: b.Addr, Stream: true, Msg: &wire.Message{
+		s.send(a, &step.Packet{To: b.Addr, Msg: &wire.Message{Kind: protocol.User, Sender: wire.Sender{Name: "a", Epoch: 1}}})
+		s.send(a, &step.Packet{To: b.Addr, Stream: true, Msg: &wire.Message{
 			Kind: protocol.Ping, Seq: 1, Target: "b", Sender: wire.Sender{Name: "a", Epoch: 1},
 		}})
 		s.Run(400 * time.Millisecond)
@@ -118,7 +118,7 @@ func TestDelays(t *testing.T) {
 func TestStreamsDieWithTheirEnds(t *testing.T) {
 	for _, stream := range []bool{false, true} {
 		s, a, b := pair()
-		s.send(a, &core.Packet{To: b.Addr, Stream: stream, Msg: &wire.Message{Kind: protocol.User, Sender: wire.Sender{Name: "a", Epoch: 1}}})
+		s.send(a, &step.Packet{To: b.Addr, Stream: stream, Msg: &wire.Message{Kind: protocol.User, Sender: wire.Sender{Name: "a", Epoch: 1}}})
 		s.Crash(b)
 		s.Start("b")
 		s.Run(time.Second)

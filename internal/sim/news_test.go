@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/internal/test/testenv"
 )
@@ -16,8 +16,8 @@ import (
 func newsReaches(t *testing.T, s *Sim, changes int, every time.Duration) (worst time.Duration, late int) {
 	t.Helper()
 	began, left := make(map[string]time.Duration), make(map[string]int)
-	s.OnEvent = func(_ *Node, e *core.Event) {
-		if e.Kind != core.Changed || e.After.Meta == e.Before.Meta || left[e.After.Meta] == 0 {
+	s.OnEvent = func(_ *Node, e *step.Event) {
+		if e.Kind != step.Changed || e.After.Meta == e.Before.Meta || left[e.After.Meta] == 0 {
 			return
 		}
 		if left[e.After.Meta]--; left[e.After.Meta] == 0 {

@@ -5,6 +5,7 @@ import (
 
 	"github.com/swim-go/swim/internal/broadcast"
 	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/wire"
 )
 
@@ -66,7 +67,7 @@ type Traffic struct {
 
 func (t *Traffic) count(m *wire.Message) { t.ByKind[m.Kind]++ }
 
-func (t *Traffic) add(p *core.Packet, bytes int) {
+func (t *Traffic) add(p *step.Packet, bytes int) {
 	t.count(p.Msg)
 	t.BytesByKind[p.Msg.Kind] += uint64(bytes)
 	if p.Stream {

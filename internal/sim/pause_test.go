@@ -6,13 +6,15 @@ import (
 	"time"
 
 	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/params"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/wire"
 )
 
 // pauseCluster returns a settled cluster, and the number of failures that its
 // nodes report.
-func pauseCluster(size int, params core.Params, oneWay bool) (s *Sim, failures *int) {
+func pauseCluster(size int, params params.Params, oneWay bool) (s *Sim, failures *int) {
 	s, failures = New(uint64(size)), new(int)
 	s.Params = params
 	s.Configure = func(_ *Node, cfg *core.Config) { cfg.OneWay = oneWay }
@@ -22,8 +24,8 @@ func pauseCluster(size int, params core.Params, oneWay bool) (s *Sim, failures *
 		}
 	}
 	s.Run(10 * time.Second)
-	s.OnEvent = func(_ *Node, e *core.Event) {
-		if e.Kind == core.Changed && e.After.State == wire.Failed {
+	s.OnEvent = func(_ *Node, e *step.Event) {
+		if e.Kind == step.Changed && e.After.State == wire.Failed {
 			*failures++
 		}
 	}
@@ -35,7 +37,7 @@ func pauseCluster(size int, params core.Params, oneWay bool) (s *Sim, failures *
 // fewer tries.
 func TestPausesUnderLoss(t *testing.T) {
 	pauses := testenv.Rounds(50, 500)
-	for name, params := range map[string]core.Params{"LAN": core.LAN(), "fast": core.Fast()} {
+	for name, params := range map[string]params.Params{"LAN": params.LAN(), "fast": params.Fast()} {
 		for oneWay, allowed := range map[bool]int{false: pauses / 500, true: pauses / 25} {
 			for _, size := range []int{2, 3, 8} {
 				s, failures := pauseCluster(size, params, oneWay)
@@ -72,7 +74,7 @@ func TestGraceNeedsOpenStreams(t *testing.T) {
 		"machine paused": {func(s *Sim, n *Node) { s.SocketBytes = 0; s.Freeze(n) }, false},
 		"frozen, killed": {func(s *Sim, n *Node) { s.Freeze(n); s.At(s.now+time.Second, func() { s.Crash(n) }) }, false},
 	} {
-		s, _ := pauseCluster(8, core.Fast(), false)
+		s, _ := pauseCluster(8, params.Fast(), false)
 		began := s.now
 		c.stop(s, s.nodes[1])
 		s.RunUntil(began+time.Minute, func() bool { return s.nodes[0].M.Len() < 8 })

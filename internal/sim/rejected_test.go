@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/wire"
@@ -13,14 +13,14 @@ import (
 // reject makes a firewall respond to pings over streams with a reset, as if no process
 // listened there.
 func reject(s *Sim, rejects func(from, to string) bool) {
-	s.OnPacket = func(n *Node, p *core.Packet) {
+	s.OnPacket = func(n *Node, p *step.Packet) {
 		to := s.byAddr[p.To]
 		if !p.Stream || p.Reply || p.Msg.Kind != protocol.Ping || to == nil || !rejects(n.Name, to.Name) {
 			return
 		}
 		seq := p.Msg.Seq
 		s.At(s.Now()+time.Millisecond, func() {
-			n.M.Unsent(s.Now(), seq, core.PortClosed)
+			n.M.Unsent(s.Now(), seq, step.PortClosed)
 			s.settle(n)
 		})
 	}
@@ -58,8 +58,8 @@ func TestRejectedPortAndPause(t *testing.T) {
 		t.Fatal("n0 does not know that streams are blocked")
 	}
 	paused := s.Now()
-	s.OnEvent = func(n *Node, e *core.Event) {
-		if e.Kind == core.Changed && e.After.State == wire.Failed {
+	s.OnEvent = func(n *Node, e *step.Event) {
+		if e.Kind == step.Changed && e.After.State == wire.Failed {
 			t.Errorf("%s declares %s failed %v after the pause began: %v", n.Name, e.After.Name, s.Now()-paused, e.Reason)
 		}
 	}
@@ -83,8 +83,8 @@ func TestFirstOneBack(t *testing.T) {
 		if live := s.Node("n0").M.Len(); live != 1 {
 			t.Fatalf("n0 sees %d of %d members", live, size)
 		}
-		s.OnEvent = func(n *Node, e *core.Event) {
-			if e.Kind == core.Changed && e.After.State == wire.Alive && e.Before.State != wire.Alive && !s.Node(e.After.Name).up {
+		s.OnEvent = func(n *Node, e *step.Event) {
+			if e.Kind == step.Changed && e.After.State == wire.Alive && e.Before.State != wire.Alive && !s.Node(e.After.Name).up {
 				t.Errorf("%d members: to %s the dead %s is alive", size, n.Name, e.After.Name)
 			}
 		}
@@ -110,8 +110,8 @@ func TestNewcomerEndsACut(t *testing.T) {
 			s.Run(s.Now() + 10*time.Second)
 			s.Net.Heal()
 			s.Net.Loss = 0.1
-			s.OnEvent = func(n *Node, e *core.Event) {
-				if e.Kind == core.Changed && e.After.State == wire.Failed && e.After.Name != "n0" && n.Name != "n0" {
+			s.OnEvent = func(n *Node, e *step.Event) {
+				if e.Kind == step.Changed && e.After.State == wire.Failed && e.After.Name != "n0" && n.Name != "n0" {
 					t.Errorf("%d members: %s declares %s failed", size, n.Name, e.After.Name)
 				}
 			}

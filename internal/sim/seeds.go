@@ -4,12 +4,13 @@ import (
 	"slices"
 	"time"
 
-	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/bootstrap"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/protocol"
 )
 
 // Seekers are nodes that look for members at seeds, by the same
-// [core.SeedSchedule] as a Node.
+// [bootstrap.SeedSchedule] as a Node.
 type Seekers struct {
 	// Asked is the number of requests to seeds by all nodes.
 	Asked int
@@ -25,10 +26,10 @@ type Seekers struct {
 func Seek(s *Sim, seeds ...string) *Seekers {
 	k := &Seekers{s: s, seeds: seeds, seeking: make(map[*Node]*seeker)}
 	onEvent := s.OnEvent
-	s.OnEvent = func(n *Node, e *core.Event) {
-		if e.Kind == core.Synced || e.Kind == core.Unanswered || e.Kind == core.Refused || e.Kind == core.Looped {
+	s.OnEvent = func(n *Node, e *step.Event) {
+		if e.Kind == step.Synced || e.Kind == step.Unanswered || e.Kind == step.Refused || e.Kind == step.Looped {
 			if x := k.seeking[n]; x != nil {
-				x.answered(e.Seq, e.Kind == core.Synced)
+				x.answered(e.Seq, e.Kind == step.Synced)
 			}
 		}
 		if onEvent != nil {
@@ -41,7 +42,7 @@ func Seek(s *Sim, seeds ...string) *Seekers {
 // Start makes a node look for members until its process ends. Call it once in
 // each life of the node.
 func (k *Seekers) Start(n *Node) {
-	x := &seeker{Seekers: k, n: n, life: n.life, schedule: core.NewSeedSchedule(k.s.Params.SeedInterval), open: make(map[uint32]bool)}
+	x := &seeker{Seekers: k, n: n, life: n.life, schedule: bootstrap.NewSeedSchedule(k.s.Params.SeedInterval), open: make(map[uint32]bool)}
 	k.seeking[n] = x
 	x.after(0, x.round)
 }
@@ -52,9 +53,9 @@ type seeker struct {
 	*Seekers
 	n        *Node
 	life     int
-	schedule core.SeedSchedule
+	schedule bootstrap.SeedSchedule
 
-	work              core.SeedRound
+	work              bootstrap.SeedRound
 	pending, accepted int             // the numbers of seeds in this round
 	open              map[uint32]bool // requests, by Seq
 }
@@ -65,7 +66,7 @@ func (x *seeker) after(delay time.Duration, fn func()) {
 		switch {
 		case !x.n.up || x.n.life != x.life || x.n.leaving:
 		case x.n.stall == frozen: // its timer is late
-			x.after(core.MinSeedPause, fn)
+			x.after(bootstrap.MinSeedPause, fn)
 		default:
 			fn()
 		}
@@ -75,17 +76,17 @@ func (x *seeker) after(delay time.Duration, fn func()) {
 func (x *seeker) round() {
 	var found []string
 	switch x.work = x.schedule.Begin(x.n.M.Situation()); {
-	case x.work == core.NoMoreRounds:
+	case x.work == bootstrap.NoMoreRounds:
 		return
-	case x.work == core.FindCluster:
+	case x.work == bootstrap.FindCluster:
 		found = x.resolve()
-	case core.LooksAround(x.n.M.Len(), x.s.rng):
+	case bootstrap.LooksAround(x.n.M.Len(), x.s.rng):
 		found = slices.DeleteFunc(x.resolve(), x.livesAt)
-		found = found[:min(len(found), core.EnoughSeeds)]
+		found = found[:min(len(found), bootstrap.EnoughSeeds)]
 	}
 	x.pending, x.accepted = len(found), 0
 	for i, addr := range found {
-		x.after(core.SeedDelay(i), func() { x.ask(addr) })
+		x.after(bootstrap.SeedDelay(i), func() { x.ask(addr) })
 	}
 	x.endSeeds(0)
 }
@@ -109,7 +110,7 @@ func (x *seeker) livesAt(addr string) bool {
 
 // ask joins a seed, unless other seeds have made that needless.
 func (x *seeker) ask(addr string) {
-	if x.accepted >= core.EnoughSeeds || x.accepted > 0 && x.livesAt(addr) {
+	if x.accepted >= bootstrap.EnoughSeeds || x.accepted > 0 && x.livesAt(addr) {
 		x.endSeeds(1)
 		return
 	}
@@ -117,7 +118,7 @@ func (x *seeker) ask(addr string) {
 	seq := x.n.M.Rejoin(x.n.clock(x.s.now), addr)
 	x.open[seq] = true // before settle, which can end the request
 	x.s.settle(x.n)
-	patience := core.SeedTimeout
+	patience := bootstrap.SeedTimeout
 	if x.s.Net.Streams && x.s.Net.StreamTime > 0 {
 		patience = x.s.Net.StreamTime // a stream that times out may cause no event
 	}
@@ -144,7 +145,7 @@ func (x *seeker) answered(seq uint32, accepted bool) {
 // endSeeds counts seeds as done. If none is pending, it schedules the next round.
 func (x *seeker) endSeeds(count int) {
 	if x.pending -= count; x.pending == 0 {
-		failed := x.work == core.FindCluster && x.accepted == 0
+		failed := x.work == bootstrap.FindCluster && x.accepted == 0
 		x.after(x.schedule.End(x.n.M.Situation(), failed, x.s.rng), x.round)
 	}
 }

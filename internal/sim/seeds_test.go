@@ -5,13 +5,15 @@ import (
 	"testing"
 	"time"
 
-	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/bootstrap"
+	"github.com/swim-go/swim/internal/core/params"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/internal/test/testenv"
 )
 
 // seedInterval is the default, which no test here changes.
-var seedInterval = core.LAN().SeedInterval
+var seedInterval = params.LAN().SeedInterval
 
 // seek starts n nodes that look for members at the same seeds.
 func seek(s *Sim, n int, seeds ...string) *Seekers {
@@ -69,8 +71,8 @@ func TestWhoIsAloneAsksEverLater(t *testing.T) {
 		s.Vanish(s.Start(name))
 	}
 	var rounds []time.Duration
-	delay := core.SeedDelay(3) // of the last seed
-	s.OnPacket = func(_ *Node, p *core.Packet) {
+	delay := bootstrap.SeedDelay(3) // of the last seed
+	s.OnPacket = func(_ *Node, p *step.Packet) {
 		if p.Msg.Kind == protocol.Sync && p.Stream && (len(rounds) == 0 || s.Now() > rounds[len(rounds)-1]+delay) {
 			rounds = append(rounds, s.Now())
 		}
@@ -79,7 +81,7 @@ func TestWhoIsAloneAsksEverLater(t *testing.T) {
 	if len(rounds) < 10 || rounds[0] != 0 || k.Asked != 4*len(rounds) {
 		t.Fatalf("%d asked in rounds at %v", k.Asked, rounds)
 	}
-	pause := core.MinSeedPause
+	pause := bootstrap.MinSeedPause
 	for i := range rounds[1:] {
 		if got := rounds[i+1] - rounds[i] - delay - StreamTime; got < pause*3/4 || got > pause*5/4 {
 			t.Errorf("round %d comes %v after the end of the one before, want about %v", i+1, got, pause)
@@ -103,7 +105,7 @@ func TestNeedlessSeedsAreSkipped(t *testing.T) {
 			s.Vanish(s.Node("b"))
 			s.Vanish(s.Node("c"))
 		}
-		if s.Run(time.Second); k.Asked != core.EnoughSeeds {
+		if s.Run(time.Second); k.Asked != bootstrap.EnoughSeeds {
 			t.Errorf("one cluster: %v; %d seeds asked", oneCluster, k.Asked)
 		}
 	}
@@ -121,7 +123,7 @@ func TestRoundsEndWithTheAnswers(t *testing.T) {
 		}
 		s.Start("b")
 		var rounds []time.Duration
-		s.OnPacket = func(n *Node, p *core.Packet) {
+		s.OnPacket = func(n *Node, p *step.Packet) {
 			if p.Msg.Kind == protocol.Sync && n.Name == "n0" {
 				rounds = append(rounds, s.Now())
 			}
@@ -153,7 +155,7 @@ func TestFewLookAround(t *testing.T) {
 			before := k.Asked
 			const intervals = 40
 			s.Run(s.Now() + intervals*seedInterval)
-			got, want := k.Asked-before, 2*intervals*min(n, core.SeedShare) // both dead seeds
+			got, want := k.Asked-before, 2*intervals*min(n, bootstrap.SeedShare) // both dead seeds
 			if !dead && got > 0 {
 				t.Errorf("%d members ask %d times where all seeds live", n, got)
 			}
@@ -177,8 +179,8 @@ func TestWhoIsCutOffAsks(t *testing.T) {
 		t.Fatalf("%d asked when all live", k.Asked)
 	}
 	s.Net.Partition([]string{"n0"})
-	s.RunUntil(time.Hour, func() bool { return k.Asked >= core.EnoughSeeds })
-	if got := s.nodes[0].M.Situation(); got != core.CutOff {
+	s.RunUntil(time.Hour, func() bool { return k.Asked >= bootstrap.EnoughSeeds })
+	if got := s.nodes[0].M.Situation(); got != bootstrap.CutOff {
 		t.Fatalf("it asks in situation %d", got)
 	}
 	cut := k.Asked

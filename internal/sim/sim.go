@@ -11,6 +11,8 @@ import (
 	"github.com/swim-go/swim/disseminator"
 	"github.com/swim-go/swim/internal/broadcast"
 	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/params"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/selector"
 	"github.com/swim-go/swim/wire"
 )
@@ -19,11 +21,11 @@ import (
 type Sim struct {
 	Net Network
 	// Params are the parameters of nodes that start from now on.
-	Params core.Params
+	Params params.Params
 	// PacketBytes is the maximum length of a message in a packet.
 	PacketBytes int
 	// NewSelector makes each node's MemberSelector; nil makes a RoundRobin.
-	NewSelector func() core.Selector
+	NewSelector func() step.Selector
 	// Configure, if set, may change the Config of a node's Machine.
 	Configure func(n *Node, cfg *core.Config)
 	// NewMachine makes the Machine of a node that starts now; nil makes a
@@ -54,9 +56,9 @@ type Sim struct {
 	// OnBroadcast, if set, sees every broadcast and gap that a node delivers.
 	OnBroadcast func(n *Node, d *broadcast.Delivery)
 	// OnEvent, if set, sees every event of every Machine.
-	OnEvent func(n *Node, e *core.Event)
+	OnEvent func(n *Node, e *step.Event)
 	// OnPacket, if set, sees every packet that is sent.
-	OnPacket func(from *Node, p *core.Packet)
+	OnPacket func(from *Node, p *step.Packet)
 	// OnInput, if set, sees every Machine after each of its inputs and before its
 	// outputs are used. ticked reports whether the input was a Tick.
 	OnInput func(n *Node, ticked bool)
@@ -68,8 +70,8 @@ type Sim struct {
 	nodes  []*Node
 	byName map[string]*Node
 	byAddr map[string]*Node
-	shared map[core.Identity]*core.Identity
-	events []core.Event // for a Machine that learns of many members
+	shared map[step.Identity]*step.Identity
+	events []step.Event // for a Machine that learns of many members
 	codec  codec.Msgpack
 	buffer []byte // of the message encoded last
 
@@ -89,14 +91,14 @@ const maxMembers = 1 << 16
 func New(seed uint64) *Sim {
 	return &Sim{
 		Net:         Network{Streams: true},
-		Params:      core.LAN(),
+		Params:      params.LAN(),
 		PacketBytes: 1390,
 		SocketBytes: socketBytes,
 		rng:         rand.New(rand.NewPCG(seed, 0x5157494d)),
 		seed:        seed,
 		byName:      make(map[string]*Node),
 		byAddr:      make(map[string]*Node),
-		shared:      make(map[core.Identity]*core.Identity),
+		shared:      make(map[step.Identity]*step.Identity),
 	}
 }
 
@@ -176,16 +178,16 @@ func (s *Sim) config(n *Node) core.Config {
 
 // eventSpace returns the same space to all Machines. Each uses its events up before the
 // next one has an input.
-func (s *Sim) eventSpace(n int) []core.Event {
+func (s *Sim) eventSpace(n int) []step.Event {
 	s.events = slices.Grow(s.events[:0], n+1) // one more for the end of a join
 	return s.events
 }
 
-func (s *Sim) intern(id core.Identity) *core.Identity {
+func (s *Sim) intern(id step.Identity) *step.Identity {
 	shared := s.shared[id]
 	if shared == nil {
 		// The strings can be views.
-		shared = &core.Identity{
+		shared = &step.Identity{
 			Name: strings.Clone(id.Name), Addr: strings.Clone(id.Addr),
 			Meta: strings.Clone(id.Meta), Token: strings.Clone(id.Token), Epoch: id.Epoch,
 		}
@@ -231,7 +233,7 @@ func (s *Sim) SetMeta(n *Node, meta string) {
 }
 
 // Inject gives a message to n as if it came from an address.
-func (s *Sim) Inject(n *Node, from core.Path, msg *wire.Message) {
+func (s *Sim) Inject(n *Node, from step.Path, msg *wire.Message) {
 	s.input(n, from, msg)
 }
 

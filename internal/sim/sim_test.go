@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/wire"
@@ -25,8 +25,8 @@ func cluster(s *Sim, n int) {
 // record returns a function that returns a hash of all events and packets from now on.
 func record(s *Sim) func() uint64 {
 	h := fnv.New64a()
-	s.OnEvent = func(n *Node, e *core.Event) { fmt.Fprintln(h, s.now, n.Name, *e) }
-	s.OnPacket = func(n *Node, p *core.Packet) {
+	s.OnEvent = func(n *Node, e *step.Event) { fmt.Fprintln(h, s.now, n.Name, *e) }
+	s.OnPacket = func(n *Node, p *step.Packet) {
 		fmt.Fprintln(h, s.now, n.Name, p.To, p.Stream, p.Reply)
 		s.sizeOf(p.Msg)
 		h.Write(s.buffer)

@@ -3,7 +3,7 @@ package sim
 import (
 	"time"
 
-	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/wire"
 )
@@ -120,7 +120,7 @@ func (n *Node) tellBlocked(blocked bool) {
 
 // held is a packet that waits because its process is blocked.
 type held struct {
-	packet core.Packet
+	packet step.Packet
 	msg    wire.Message
 }
 
@@ -134,7 +134,7 @@ func activity(k uint8) uint8 {
 }
 
 // hold keeps a packet of a blocked process if it is the first of its activity.
-func (n *Node) hold(p *core.Packet) {
+func (n *Node) hold(p *step.Packet) {
 	for i := range n.held {
 		if activity(n.held[i].msg.Kind) == activity(p.Msg.Kind) {
 			return

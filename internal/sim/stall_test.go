@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/wire"
 )
@@ -144,7 +145,7 @@ func TestBlockedProcess(t *testing.T) {
 		}
 	}
 	held := uint64(len(n.held))
-	s.OnPacket = func(x *Node, p *core.Packet) {
+	s.OnPacket = func(x *Node, p *step.Packet) {
 		if x == n && held > 0 {
 			held--
 		}
@@ -186,7 +187,7 @@ func TestBlockedProcessBuriesNobody(t *testing.T) {
 	s := New(1)
 	gather(t, s, 8)
 	n := s.Node("n2")
-	s.OnEvent = func(x *Node, e *core.Event) {
+	s.OnEvent = func(x *Node, e *step.Event) {
 		if e.After.State == wire.Failed && e.After.Name != "n2" {
 			t.Errorf("%s holds %s for failed", x.Name, e.After.Name)
 		}
@@ -194,7 +195,7 @@ func TestBlockedProcessBuriesNobody(t *testing.T) {
 	u := wire.Update{Member: s.Node("n5").M.Local(), From: "n4"}
 	u.State = wire.Suspect
 	sender := wire.Sender{Name: "n4", Epoch: s.Node("n4").M.Local().Epoch}
-	s.Inject(n, core.Path{Addr: s.Node("n4").Addr}, &wire.Message{Kind: protocol.Gossip, Sender: sender, Updates: []wire.Update{u}})
+	s.Inject(n, step.Path{Addr: s.Node("n4").Addr}, &wire.Message{Kind: protocol.Gossip, Sender: sender, Updates: []wire.Update{u}})
 	s.Block(n)
 	s.Run(s.Now() + 25*time.Second)
 	if n.M.Stats().VerdictsPostponed == 0 {

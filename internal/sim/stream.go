@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"time"
 
-	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/protocol"
 )
 
@@ -168,11 +168,11 @@ func (s *Sim) tell(n *Node, l *load) {
 	case st.kind == protocol.Sync:
 		n.M.StreamFailed(now, st.seq)
 	case l.result == refused:
-		n.M.Unsent(now, st.seq, core.PortClosed)
+		n.M.Unsent(now, st.seq, step.PortClosed)
 	case l.result == expired:
-		n.M.Unsent(now, st.seq, core.GivenUp)
+		n.M.Unsent(now, st.seq, step.GivenUp)
 	default:
-		n.M.Unsent(now, st.seq, core.Dropped)
+		n.M.Unsent(now, st.seq, step.Dropped)
 	}
 	s.settle(n)
 }

@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/wire"
 )
@@ -24,7 +24,7 @@ func asked(s *Sim, a, b *Node, n int) (answered, failed int, longest time.Durati
 				}
 			}
 		}
-		s.send(a, &core.Packet{To: b.Addr, Stream: true, Msg: &wire.Message{
+		s.send(a, &step.Packet{To: b.Addr, Stream: true, Msg: &wire.Message{
 			Kind: protocol.Ping, Seq: 1, Target: b.Name, Sender: wire.Sender{Name: a.Name, Epoch: 1},
 		}})
 		s.Run(s.Now() + 2*StreamTime)
@@ -92,8 +92,8 @@ func TestFailedStreamEndsJoin(t *testing.T) {
 	s.Vanish(b)
 	s.Join(a, "b")
 	unanswered := 0
-	s.OnEvent = func(_ *Node, e *core.Event) {
-		if e.Kind == core.Unanswered {
+	s.OnEvent = func(_ *Node, e *step.Event) {
+		if e.Kind == step.Unanswered {
 			unanswered++
 		}
 	}
@@ -117,7 +117,7 @@ func TestStreamEndsWhileItsOpenerIsFrozen(t *testing.T) {
 		if !answered {
 			s.Crash(b)
 		}
-		s.send(a, &core.Packet{To: b.Addr, Stream: true, Msg: &wire.Message{
+		s.send(a, &step.Packet{To: b.Addr, Stream: true, Msg: &wire.Message{
 			Kind: protocol.Ping, Seq: 1, Target: "b", Sender: wire.Sender{Name: "a", Epoch: 1},
 		}})
 		s.Freeze(a)
@@ -142,7 +142,7 @@ func TestStreamEndsWhileItsOpenerIsFrozen(t *testing.T) {
 // and so is a response to a process that was restarted.
 func TestStreamHasOneAnswer(t *testing.T) {
 	s, a, b := pair()
-	reply := &core.Packet{To: a.Addr, Stream: true, Reply: true, Msg: &wire.Message{
+	reply := &step.Packet{To: a.Addr, Stream: true, Reply: true, Msg: &wire.Message{
 		Kind: protocol.Ack, Seq: 1, Target: "b", Sender: wire.Sender{Name: "b", Epoch: 1},
 	}}
 	s.send(b, reply)
@@ -152,7 +152,7 @@ func TestStreamHasOneAnswer(t *testing.T) {
 		}
 	}
 	open := func() {
-		s.send(a, &core.Packet{To: b.Addr, Stream: true, Msg: &wire.Message{
+		s.send(a, &step.Packet{To: b.Addr, Stream: true, Msg: &wire.Message{
 			Kind: protocol.Ping, Seq: 1, Target: "b", Sender: wire.Sender{Name: "a", Epoch: 1},
 		}})
 	}
@@ -162,7 +162,7 @@ func TestStreamHasOneAnswer(t *testing.T) {
 		t.Errorf("%d answers arrive on one stream", got)
 	}
 	s.OnInput = nil
-	s.send(a, &core.Packet{To: b.Addr, Stream: true, Msg: &wire.Message{
+	s.send(a, &step.Packet{To: b.Addr, Stream: true, Msg: &wire.Message{
 		Kind: protocol.Ping, Seq: 2, Target: "z", Sender: wire.Sender{Name: "a", Epoch: 1}, // b does not respond to that
 	}})
 	s.Run(s.Now() + time.Second)

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/internal/sim"
 	"github.com/swim-go/swim/internal/test/testenv"
@@ -71,7 +71,7 @@ func TestRingSurvivesADeployment(t *testing.T) {
 		}
 		s.Run(s.Now() + 10*time.Second)
 		last, longest := map[string]time.Duration{}, time.Duration(0)
-		s.OnPacket = func(_ *sim.Node, p *core.Packet) {
+		s.OnPacket = func(_ *sim.Node, p *step.Packet) {
 			if to := p.Msg.Target; p.Msg.Kind == protocol.Ping {
 				if last[to] > 0 {
 					longest = max(longest, s.Now()-last[to])

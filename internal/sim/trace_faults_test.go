@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/wire"
 )
@@ -158,7 +158,7 @@ func (t *tracer) inventMembers(n *Node) {
 			Epoch: oneOf(t, 1, uint64(t.s.now)), State: state,
 		}})
 	}
-	t.s.Inject(n, core.Path{Addr: t.anyAddr(), Stream: true}, msg)
+	t.s.Inject(n, step.Path{Addr: t.anyAddr(), Stream: true}, msg)
 }
 
 // message returns an empty message in the name of a node.
@@ -183,7 +183,7 @@ func (t *tracer) request(n *Node, kind uint8, name string) {
 			msg.Sender.Name, msg.Updates[0].Name = "visitor", "visitor"
 		}
 	}
-	t.s.Inject(to, core.Path{Addr: n.Addr, Identity: msg.Sender.Name, Stream: true}, msg)
+	t.s.Inject(to, step.Path{Addr: n.Addr, Identity: msg.Sender.Name, Stream: true}, msg)
 }
 
 // forge passes a message that no Machine has made, of any kind.
@@ -194,7 +194,7 @@ func (t *tracer) forge(n *Node) {
 	for range t.rng.IntN(3) {
 		msg.Updates = append(msg.Updates, t.forgeUpdate())
 	}
-	path := core.Path{Addr: oneOf(t, from.Addr, t.anyAddr()), Identity: from.Name, Stream: t.s.Net.Streams && t.oneIn(3)}
+	path := step.Path{Addr: oneOf(t, from.Addr, t.anyAddr()), Identity: from.Name, Stream: t.s.Net.Streams && t.oneIn(3)}
 	for range oneOf(t, 1, 1, 1, 1, 1, 1, 1, 8) {
 		t.s.Inject(n, path, msg)
 	}

@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/params"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/wire"
 )
@@ -31,7 +33,7 @@ func (m *tracedMachine) record() {
 	m.t.outputs(m.n.Name, m.Machine, &m.seen, m.n.clock(s.now), subject)
 }
 
-func (m *tracedMachine) Receive(now time.Duration, from core.Path, msg *wire.Message) {
+func (m *tracedMachine) Receive(now time.Duration, from step.Path, msg *wire.Message) {
 	t := m.t
 	if t.garbling > 0 && t.oneIn(t.garbling) {
 		msg = t.garble(*msg)
@@ -76,11 +78,11 @@ func (m *tracedMachine) SetBlocked(blocked bool) {
 
 // Packets returns copies while Sim holds the packets back. Otherwise the trace
 // would depend on the way in which a Machine reuses its memory.
-func (m *tracedMachine) Packets() []core.Packet {
+func (m *tracedMachine) Packets() []step.Packet {
 	if m.n.stall != blocked {
 		return m.Machine.Packets()
 	}
-	var copies []core.Packet
+	var copies []step.Packet
 	for _, p := range m.Machine.Packets() {
 		m.t.s.sizeOf(p.Msg)
 		p.To, p.Msg = strings.Clone(p.To), new(wire.Message)
@@ -128,18 +130,18 @@ func (t *tracer) soon(n *Node, most time.Duration, fn func()) {
 
 // causes has all reasons for which a request is not sent. Their order is part
 // of the trace.
-var causes = []core.Cause{core.Dropped, core.Unrouted, core.Crowded, core.PortClosed, core.GivenUp}
+var causes = []step.Cause{step.Dropped, step.Unrouted, step.Crowded, step.PortClosed, step.GivenUp}
 
 // failSend reports the requests of a failing host as not sent, and some pings
 // over streams as accepted.
-func (t *tracer) failSend(n *Node, p *core.Packet) {
+func (t *tracer) failSend(n *Node, p *step.Packet) {
 	h, kind, seq := t.host(n.Name), p.Msg.Kind, p.Msg.Seq
 	if p.Stream && kind == protocol.Ping && t.oneIn(4) {
 		t.soon(n, time.Millisecond, func() {
 			t.do(n, func(m *core.Machine, now time.Duration) { m.Accepted(now, seq) }, "Accepted", seq)
 		})
 	}
-	if t.s.now >= h.failing || p.Reply || seq == 0 || h.cause == core.PortClosed && !p.Stream || t.oneIn(8) {
+	if t.s.now >= h.failing || p.Reply || seq == 0 || h.cause == step.PortClosed && !p.Stream || t.oneIn(8) {
 		return
 	}
 	stream, cause := p.Stream, h.cause
@@ -154,17 +156,17 @@ func (t *tracer) failSend(n *Node, p *core.Packet) {
 
 // react follows some events with a command that matters in the state after
 // them, which is too short or too rare for a random time.
-func (t *tracer) react(n *Node, e *core.Event) {
+func (t *tracer) react(n *Node, e *step.Event) {
 	switch {
-	case e.Kind == core.Barred && t.oneIn(2), e.Kind == core.AddressChecked && n.M.Unreached() && t.oneIn(8):
+	case e.Kind == step.Barred && t.oneIn(2), e.Kind == step.AddressChecked && n.M.Unreached() && t.oneIn(8):
 		for range 1 + t.rng.IntN(3) {
 			action := oneOf(t, (*tracer).move, (*tracer).move, (*tracer).setMeta, (*tracer).join, (*tracer).renew)
 			t.soon(n, 5*time.Second, func() { action(t, n) })
 		}
-	case e.Kind == core.Changed && e.After.State == wire.Failed && t.oneIn(8):
+	case e.Kind == step.Changed && e.After.State == wire.Failed && t.oneIn(8):
 		name := e.After.Name
 		t.soon(n, 5*time.Second, func() { ask(t, n, (*core.Machine).Dismiss, "Dismiss", name) })
-	case e.Kind == core.StateDue && t.s.Net.Streams:
+	case e.Kind == step.StateDue && t.s.Net.Streams:
 		name := e.After.Name
 		t.soon(n, time.Millisecond, func() { t.request(n, protocol.UserState, name) })
 	}
@@ -212,7 +214,7 @@ func (t *tracer) sendReliable(n *Node) {
 }
 
 func (t *tracer) ping(n *Node) {
-	for range oneOf(t, 1, 1, 1, 2*core.MaxPings) {
+	for range oneOf(t, 1, 1, 1, 2*params.MaxPings) {
 		name := t.anyName()
 		t.do(n, func(m *core.Machine, now time.Duration) {
 			seq, known := m.Ping(now, name)
@@ -297,7 +299,7 @@ func (t *tracer) renew(n *Node) { t.do(n, (*core.Machine).Renew, "Renew") }
 func (t *tracer) share(n *Node) {
 	t.do(n, func(m *core.Machine, _ time.Duration) { t.result(m.Peers(nil, 3)) }, "Peers")
 	l := oneOf(t, t.s.nodes...).M.Local()
-	id := core.Identity{Name: l.Name, Addr: l.Addr, Meta: l.Meta, Token: l.Token, Epoch: l.Epoch}
+	id := step.Identity{Name: l.Name, Addr: l.Addr, Meta: l.Meta, Token: l.Token, Epoch: l.Epoch}
 	t.do(n, func(m *core.Machine, _ time.Duration) {
 		first, second := m.Share(id), m.Share(id)
 		t.result(*first == id, first == second)

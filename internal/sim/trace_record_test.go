@@ -12,6 +12,7 @@ import (
 
 	"github.com/swim-go/swim/codec"
 	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/wire"
 )
@@ -36,7 +37,7 @@ type recorder struct {
 // changes are recorded, which keeps steps short.
 type observed struct {
 	inputs  int
-	stats   core.Stats
+	stats   step.Stats
 	members []wire.Member
 }
 
@@ -89,7 +90,7 @@ func (r *recorder) outputs(node string, m *core.Machine, o *observed, now time.D
 	r.call, r.data, r.text = "a stream failed", r.data[:0], r.text[:0]
 }
 
-func (r *recorder) packet(p core.Packet) {
+func (r *recorder) packet(p step.Packet) {
 	r.strings(p.To)
 	r.numbers(bit(p.Stream), bit(p.Reply))
 	var err error
@@ -101,7 +102,7 @@ func (r *recorder) packet(p core.Packet) {
 	}
 }
 
-func (r *recorder) event(e *core.Event) {
+func (r *recorder) event(e *step.Event) {
 	r.numbers(int64(e.Kind), int64(e.Reason), bit(e.Private), int64(e.Seq), int64(e.Count), int64(e.Took))
 	r.strings(e.By, e.Text, string(e.Payload))
 	r.member(e.Before)
@@ -170,12 +171,12 @@ func (r *recorder) readers(m *core.Machine, o *observed, now time.Duration, subj
 }
 
 // statsFields is sorted by name, so that the order in Stats does not matter.
-var statsFields = slices.SortedFunc(reflect.TypeFor[core.Stats]().Fields(), func(a, b reflect.StructField) int {
+var statsFields = slices.SortedFunc(reflect.TypeFor[step.Stats]().Fields(), func(a, b reflect.StructField) int {
 	return strings.Compare(a.Name, b.Name)
 })
 
 // counters records the names and values of the counters that have changed.
-func (r *recorder) counters(stats core.Stats, last *core.Stats) {
+func (r *recorder) counters(stats step.Stats, last *step.Stats) {
 	if stats == *last {
 		return
 	}

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/internal/watch"
 	"github.com/swim-go/swim/wire"
@@ -208,7 +208,7 @@ func (b *bench) react() {
 }
 
 func (b *bench) receive(from string, msg *wire.Message) {
-	b.m.Receive(b.now, core.Path{Addr: from}, msg)
+	b.m.Receive(b.now, step.Path{Addr: from}, msg)
 	b.react()
 }
 

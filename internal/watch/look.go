@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/wire"
 )
@@ -354,7 +354,7 @@ func (m *Machine) forget() {
 	m.looks = slices.DeleteFunc(m.looks, func(l *look) bool { return l.state > gone && m.now >= l.began+2*lookTime })
 }
 
-func (m *Machine) receiveAck(from core.Path, msg *wire.Message) {
+func (m *Machine) receiveAck(from step.Path, msg *wire.Message) {
 	for _, l := range m.looks {
 		if l.state <= reported && l.seq == msg.Seq && msg.Sender.Name == l.name {
 			m.respond(l, msg.Sender.Epoch)
@@ -394,7 +394,7 @@ func (m *Machine) askOthers(l *look) {
 }
 
 // receiveLook looks at a process for another member.
-func (m *Machine) receiveLook(from core.Path, msg *wire.Message) {
+func (m *Machine) receiveLook(from step.Path, msg *wire.Message) {
 	target, exists := m.cfg.Members.Peer(msg.Target)
 	epoch := *protocol.TargetEpoch(msg)
 	if !exists || target.Name == m.cfg.Members.Local().Name {

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/wire"
 )
@@ -113,14 +113,14 @@ type Action struct {
 // outputs are the results of one input.
 type outputs struct {
 	actions []Action
-	packets []core.Packet
+	packets []step.Packet
 }
 
 // Actions returns what to do after the last input, in that order.
 func (m *Machine) Actions() []Action { return m.out.actions }
 
 // Packets returns the messages to send after the last input.
-func (m *Machine) Packets() []core.Packet { return m.out.packets }
+func (m *Machine) Packets() []step.Packet { return m.out.packets }
 
 // Stats returns the counters.
 func (m *Machine) Stats() Stats {
@@ -157,7 +157,7 @@ func (m *Machine) send(to string, kind uint8, seq uint32, name string, epoch uin
 		Name: local.Name, Epoch: local.Epoch, Incarnation: local.Incarnation,
 	}}
 	*protocol.TargetEpoch(msg) = epoch
-	m.out.packets = append(m.out.packets, core.Packet{To: to, Msg: msg})
+	m.out.packets = append(m.out.packets, step.Packet{To: to, Msg: msg})
 	return msg
 }
 
@@ -274,7 +274,7 @@ const (
 )
 
 // Receive processes a message of this package, or the Ack to a ping.
-func (m *Machine) Receive(now time.Duration, from core.Path, msg *wire.Message) {
+func (m *Machine) Receive(now time.Duration, from step.Path, msg *wire.Message) {
 	m.begin(now)
 	sender, known := m.cfg.Members.Peer(msg.Sender.Name)
 	if protocol.CheckMessage(msg) != nil || !from.Allows(msg.Sender.Name) || !known || !protocol.Live(sender.State) {
@@ -295,7 +295,7 @@ func (m *Machine) Receive(now time.Duration, from core.Path, msg *wire.Message) 
 
 // receiveWatch greets a watcher. Otherwise there is no response, so the node
 // rejects it.
-func (m *Machine) receiveWatch(from core.Path, msg *wire.Message) {
+func (m *Machine) receiveWatch(from step.Path, msg *wire.Message) {
 	if local := m.cfg.Members.Local(); from.Stream && msg.Target == local.Name && protocol.Live(local.State) {
 		m.send(from.Addr, protocol.Watched, msg.Seq, local.Name, local.Epoch)
 		p := &m.out.packets[len(m.out.packets)-1]

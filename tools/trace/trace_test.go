@@ -131,6 +131,21 @@ func TestComparesVersions(t *testing.T) {
 	}
 }
 
+func TestComparesAcrossASplit(t *testing.T) {
+	r := newRepository(t)
+	r.write("go.mod", "module example.com/fake\n")
+	r.write("internal/sim/sim.go", "package sim\n")
+	r.write("internal/core/core.go", "package core\nfunc N() int { return 1 }\n")
+	r.commit("whole")
+	r.write("internal/core/part/part.go", "package part\nfunc N() int { return 2 }\n")
+	trace := strings.Replace(fakeTrace, `"os";`, `"os"; "example.com/fake/internal/core/part";`, 1)
+	r.write("internal/sim/trace_test.go", fmt.Sprintf(trace, "part.N"))
+	r.commit("split")
+
+	r.want("whole split", 1, "!\tsends 1\n", "!\tsends 2\n")
+	r.want("split split", 0)
+}
+
 // TestFindsChangeOfTheCore uses the real trace, in a copy of the working tree.
 func TestFindsChangeOfTheCore(t *testing.T) {
 	if os.Getenv("SWIM_TESTS") != "all" {
@@ -150,7 +165,7 @@ func TestFindsChangeOfTheCore(t *testing.T) {
 		}
 	}
 	r.commit("before")
-	const path, timeout = "internal/core/params.go", "500 * time.Millisecond"
+	const path, timeout = "internal/core/params/params.go", "500 * time.Millisecond"
 	text, err := os.ReadFile(filepath.Join(r.dir, path))
 	if err != nil || !strings.Contains(string(text), timeout) {
 		t.Fatalf("%s has no %q to change: %v", path, timeout, err)

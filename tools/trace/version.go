@@ -8,6 +8,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 )
@@ -91,7 +92,14 @@ func (v *version) overlay(other *version) (string, error) {
 		replace[path] = ""
 	}
 	for _, path := range other.traceFiles() {
-		replace[path] = filepath.Join(other.source, path)
+		text, err := os.ReadFile(filepath.Join(other.source, path))
+		if err != nil {
+			return "", err
+		}
+		replace[path] = filepath.Join(v.temp, filepath.Base(path))
+		if err := os.WriteFile(replace[path], v.adaptImports(text), 0o600); err != nil {
+			return "", err
+		}
 	}
 	data, err := json.Marshal(map[string]any{"Replace": replace})
 	if err != nil {
@@ -99,6 +107,21 @@ func (v *version) overlay(other *version) (string, error) {
 	}
 	path := filepath.Join(v.temp, "overlay.json")
 	return path, os.WriteFile(path, data, 0o600)
+}
+
+// partImport matches the import of a package below internal/core.
+var partImport = regexp.MustCompile(`"([^"\s]+/internal/core)/(\w+)"`)
+
+// adaptImports makes a file import package core in place of each part that v
+// lacks. So the trace compiles in a version from before that part was split off.
+func (v *version) adaptImports(text []byte) []byte {
+	return partImport.ReplaceAllFunc(text, func(spec []byte) []byte {
+		part := string(partImport.FindSubmatch(spec)[2])
+		if _, err := os.Stat(filepath.Join(v.source, "internal", "core", part)); err == nil {
+			return spec
+		}
+		return partImport.ReplaceAll(spec, []byte(`$2 "$1"`))
+	})
 }
 
 // program returns the path of the compiled trace. Windows needs the suffix.

@@ -9,6 +9,7 @@ import (
 	"github.com/swim-go/swim/codec"
 	"github.com/swim-go/swim/disseminator"
 	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/wire"
 )
@@ -30,7 +31,7 @@ func newBench(t testing.TB, p Params, names ...string) *bench {
 		Name: "self", Addr: addr("self"), Epoch: 1, Seed: 1, PacketBytes: 1390, Streams: true,
 		Selector: new(inOrder), Disseminator: new(disseminator.Piggyback),
 		MessageSize: size.Size, UpdateSize: size.UpdateSize,
-		Intern: func(id core.Identity) *core.Identity { return &id },
+		Intern: func(id step.Identity) *step.Identity { return &id },
 	}, 0)}
 	for _, name := range names {
 		b.hears("other", claim(name, 0, wire.Alive, ""))
@@ -96,7 +97,7 @@ func (b *bench) hears(from string, claims ...wire.Update) {
 
 func (b *bench) receives(from string, msg wire.Message) {
 	msg.Sender = wire.Sender{Name: from, Epoch: 1}
-	b.Receive(b.now, core.Path{Addr: addr(from)}, &msg)
+	b.Receive(b.now, step.Path{Addr: addr(from)}, &msg)
 }
 
 func (b *bench) acks(from string, seq uint32, target string) {
@@ -106,7 +107,7 @@ func (b *bench) acks(from string, seq uint32, target string) {
 // sent is a packet and when it was sent.
 type sent struct {
 	at time.Duration
-	core.Packet
+	step.Packet
 	msg wire.Message
 }
 

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/wire"
 )
@@ -82,7 +82,7 @@ func (m *Machine) believe(ref wire.Ref, before *wire.Member, u *wire.Update) {
 	if u.State == wire.Suspect {
 		m.suspect(ref, u.From)
 	}
-	m.events = append(m.events, core.Event{Kind: core.Changed, Before: *before, After: m.member(ref), By: u.From})
+	m.events = append(m.events, step.Event{Kind: step.Changed, Before: *before, After: m.member(ref), By: u.From})
 }
 
 // suspicion is the time that a suspect has to refute (SWIM 4.2).
@@ -144,10 +144,10 @@ func (m *Machine) SetMeta(now time.Duration, meta string) {
 func (m *Machine) announce(change func(*member)) {
 	before := m.Local()
 	change(&m.members[wire.Self])
-	m.events = append(m.events, core.Event{Kind: core.LocalChanged, Before: before, After: m.Local()})
+	m.events = append(m.events, step.Event{Kind: step.LocalChanged, Before: before, After: m.Local()})
 	m.spread(wire.Update{Member: m.Local()})
 }
 
-func identity(m *wire.Member) core.Identity {
-	return core.Identity{Name: m.Name, Addr: m.Addr, Meta: m.Meta, Epoch: m.Epoch}
+func identity(m *wire.Member) step.Identity {
+	return step.Identity{Name: m.Name, Addr: m.Addr, Meta: m.Meta, Epoch: m.Epoch}
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/sim"
 	"github.com/swim-go/swim/wire"
 )
@@ -37,8 +38,8 @@ func freezesFailOthers(seed uint64) (wrong bool) {
 	s.Introduce(s.Nodes())
 	s.Run(10 * time.Second)
 	freezes, _ := sim.FreezeSome(s)
-	s.OnEvent = func(_ *sim.Node, e *core.Event) {
-		wrong = wrong || e.Kind == core.Changed && e.After.State == wire.Failed && !freezes[e.After.Name]
+	s.OnEvent = func(_ *sim.Node, e *step.Event) {
+		wrong = wrong || e.Kind == step.Changed && e.After.State == wire.Failed && !freezes[e.After.Name]
 	}
 	s.Run(s.Now() + 4*time.Minute)
 	return wrong

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/wire"
 )
@@ -56,16 +57,16 @@ type Machine struct {
 	nextSync   time.Duration
 	blocked    bool
 
-	packets []core.Packet
+	packets []step.Packet
 	msgs    []*wire.Message // of packets, reused
-	events  []core.Event
+	events  []step.Event
 	picked  []wire.Ref // scratch
 }
 
 // member is the belief about one member. It is small, and Machines share identities: a
 // simulation of 10,000 members has 10^8 beliefs.
 type member struct {
-	who         *core.Identity
+	who         *step.Identity
 	incarnation uint32
 	state       wire.State
 }
@@ -77,7 +78,7 @@ const never = time.Duration(1<<63 - 1)
 // seed, the layers and the size of packets in cfg, but not its Params.
 func New(p Params, cfg core.Config, now time.Duration) *Machine {
 	m := &Machine{Params: p, cfg: cfg, rng: rand.New(rand.NewPCG(cfg.Seed, 0)), now: now}
-	m.add(0, core.Identity{Name: cfg.Name, Addr: cfg.Addr, Meta: cfg.Meta, Epoch: cfg.Epoch})
+	m.add(0, step.Identity{Name: cfg.Name, Addr: cfg.Addr, Meta: cfg.Meta, Epoch: cfg.Epoch})
 	m.members[wire.Self].state = wire.Alive
 	m.live = 1
 	// Members are not synchronised (SWIM 3.1), so each begins at a random phase.
@@ -89,7 +90,7 @@ func New(p Params, cfg core.Config, now time.Duration) *Machine {
 }
 
 // Receive takes a message.
-func (m *Machine) Receive(now time.Duration, from core.Path, msg *wire.Message) {
+func (m *Machine) Receive(now time.Duration, from step.Path, msg *wire.Message) {
 	m.begin(now)
 	m.hearAll(msg)
 	switch msg.Kind {
@@ -138,10 +139,10 @@ func (m *Machine) Deadline() time.Duration {
 }
 
 // Packets returns the packets to send after the last input.
-func (m *Machine) Packets() []core.Packet { return m.packets }
+func (m *Machine) Packets() []step.Packet { return m.packets }
 
 // Events returns the changes by the last input.
-func (m *Machine) Events() []core.Event { return m.events }
+func (m *Machine) Events() []step.Event { return m.events }
 
 // Local returns the local member.
 func (m *Machine) Local() wire.Member { return m.member(wire.Self) }
@@ -184,7 +185,7 @@ func (m *Machine) post(to string, kind uint8, seq uint32, target string) *wire.M
 	self := m.Local()
 	msg.Kind, msg.Seq, msg.Target = kind, seq, target
 	msg.Sender = wire.Sender{Name: self.Name, Epoch: self.Epoch, Incarnation: self.Incarnation}
-	m.packets = append(m.packets, core.Packet{To: to, Msg: msg})
+	m.packets = append(m.packets, step.Packet{To: to, Msg: msg})
 	return msg
 }
 
@@ -212,7 +213,7 @@ func (m *Machine) search(name string) (at int, ok bool) {
 }
 
 // add adds a member, in no state yet, whose name belongs at a place in byName.
-func (m *Machine) add(at int, who core.Identity) wire.Ref {
+func (m *Machine) add(at int, who step.Identity) wire.Ref {
 	ref := wire.Ref(len(m.members))
 	m.members = append(m.members, member{who: m.cfg.Intern(who)})
 	m.byName = slices.Insert(m.byName, at, ref)

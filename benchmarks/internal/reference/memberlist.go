@@ -4,7 +4,7 @@ import (
 	"math/bits"
 	"time"
 
-	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/wire"
 )
@@ -85,7 +85,7 @@ func (m *Machine) Join(now time.Duration, addr string) uint32 {
 	return 0
 }
 
-func (m *Machine) answerSync(from core.Path, _ *wire.Message) {
+func (m *Machine) answerSync(from step.Path, _ *wire.Message) {
 	m.sendTable(from.Addr, protocol.SyncReply)
 	m.packets[len(m.packets)-1].Reply = true
 }

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/wire"
 )
@@ -89,7 +89,7 @@ func (m *Machine) endPeriod() {
 	m.hear(&u, true)
 }
 
-func (m *Machine) answerPing(from core.Path, msg *wire.Message) {
+func (m *Machine) answerPing(from step.Path, msg *wire.Message) {
 	ack := m.post(from.Addr, protocol.Ack, msg.Seq, m.cfg.Name)
 	m.packets[len(m.packets)-1].Stream, m.packets[len(m.packets)-1].Reply = from.Stream, true
 	m.piggyback(ack)
@@ -125,7 +125,7 @@ type relay struct {
 func (r *relay) deadline() time.Duration { return min(r.nackAt, r.endAt) }
 
 // relayPing pings a member for another one, whatever its state in this member's table.
-func (m *Machine) relayPing(from core.Path, msg *wire.Message) {
+func (m *Machine) relayPing(from step.Path, msg *wire.Message) {
 	ref, ok := m.find(msg.Target)
 	if !ok {
 		return

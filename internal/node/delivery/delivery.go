@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim/internal/broadcast"
-	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/node/directory"
 	"github.com/swim-go/swim/internal/node/support"
 	"github.com/swim-go/swim/wire"
@@ -90,11 +90,11 @@ func New(e *support.Env, delegate Callbacks, d *directory.Directory) *Delivery {
 
 // Publish queues an event of the Machine for the Delegate. The callers of
 // Publish, Message and Broadcast hold the node's lock.
-func (d *Delivery) Publish(e *core.Event) {
+func (d *Delivery) Publish(e *step.Event) {
 	switch e.Kind {
-	case core.Delivered:
+	case step.Delivered:
 		d.Message(e.After, e.Payload)
-	case core.Pinged:
+	case step.Pinged:
 		d.pings.add(e.After, e.Took, e.Payload)
 	}
 }

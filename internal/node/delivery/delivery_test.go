@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"testing"
 
-	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/node/directory"
 	"github.com/swim-go/swim/internal/node/support"
 	"github.com/swim-go/swim/wire"
@@ -37,12 +37,12 @@ func TestJoinedPrecedesTheFirstMessage(t *testing.T) {
 	for i := range 100 {
 		self := wire.Member{Name: "self", State: wire.Alive}
 		other := wire.Member{Name: fmt.Sprint(i), State: wire.Alive}
-		dir := directory.New(self, false, func(id core.Identity) *core.Identity { return &id })
+		dir := directory.New(self, false, func(id step.Identity) *step.Identity { return &id })
 		env, end, _ := support.NewEnv(nil)
 		d := &told{t: t, joined: map[string]bool{}, heard: make(chan string, 2)}
 		queue := New(env, Callbacks{Event: d.NotifyEvent, Message: d.NotifyMessage}, dir)
 		d.during = func() {
-			dir.Apply([]core.Event{{Kind: core.Changed, After: other}})
+			dir.Apply([]step.Event{{Kind: step.Changed, After: other}})
 			queue.Message(other, nil)
 		}
 		queue.Start(func() {})

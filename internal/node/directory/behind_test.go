@@ -3,18 +3,18 @@ package directory
 import (
 	"testing"
 
-	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/wire"
 )
 
 func TestBehind(t *testing.T) {
 	alive := func(name string) wire.Member { return wire.Member{Name: name, State: wire.Alive} }
-	d := New(alive("self"), false, func(id core.Identity) *core.Identity { return &id })
+	d := New(alive("self"), false, func(id step.Identity) *step.Identity { return &id })
 	s := d.Subscribe()
 	s.Next()
-	d.Apply([]core.Event{{Kind: core.Changed, After: alive("early")}})
+	d.Apply([]step.Event{{Kind: step.Changed, After: alive("early")}})
 	version := s.Version()
-	d.Apply([]core.Event{{Kind: core.Changed, After: alive("late")}, {Kind: core.Isolated}})
+	d.Apply([]step.Event{{Kind: step.Changed, After: alive("late")}, {Kind: step.Isolated}})
 	for _, step := range []struct {
 		from  string
 		takes int

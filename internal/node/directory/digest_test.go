@@ -3,7 +3,7 @@ package directory
 import (
 	"testing"
 
-	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/wire"
 )
 
@@ -11,7 +11,7 @@ func TestDigestHasTheNamesAndMetadataOfLiveMembers(t *testing.T) {
 	digest := func(changes ...wire.Member) uint32 {
 		d := testDirectory(wire.Member{Name: "self", State: wire.Alive})
 		for _, m := range changes {
-			d.Apply([]core.Event{{Kind: core.Changed, Before: wire.Member{Name: m.Name}, After: m}})
+			d.Apply([]step.Event{{Kind: step.Changed, Before: wire.Member{Name: m.Name}, After: m}})
 		}
 		return d.Stats().Digest
 	}

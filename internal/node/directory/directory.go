@@ -8,7 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/wire"
 )
@@ -22,7 +22,7 @@ import (
 type Directory struct {
 	self    string
 	sources *Sources
-	share   func(core.Identity) *core.Identity // Machine.Share, which needs the turn
+	share   func(step.Identity) *step.Identity // Machine.Share, which needs the turn
 	// optional is the subscription of SubscribeWhile, or nil.
 	optional atomic.Pointer[Subscription]
 
@@ -49,7 +49,7 @@ type ChangeCounts = [EventConflict + 1]uint64
 // entry is a member, and when and why it got its state. A node has one for each
 // member, so it shares the identity with the Machine, and times are numbers.
 type entry struct {
-	*core.Identity
+	*step.Identity
 	since       int64 // in ns since 1970
 	by          string
 	incarnation uint32
@@ -75,7 +75,7 @@ func (e *entry) member() wire.Member {
 // New returns a directory with this node as its only member. anyPort reports
 // that the packets of a member come from any port of its host. share returns
 // the Machine's copy of an identity; only New and Apply call it.
-func New(self wire.Member, anyPort bool, share func(core.Identity) *core.Identity) *Directory {
+func New(self wire.Member, anyPort bool, share func(step.Identity) *step.Identity) *Directory {
 	d := &Directory{
 		self:    self.Name,
 		sources: newSources(anyPort),
@@ -88,7 +88,7 @@ func New(self wire.Member, anyPort bool, share func(core.Identity) *core.Identit
 }
 
 // Apply takes over the changes that an input of the Machine caused.
-func (d *Directory) Apply(events []core.Event) {
+func (d *Directory) Apply(events []step.Event) {
 	if s := d.optional.Load(); s != nil {
 		s.paused.Store(!s.wanted())
 	}
@@ -96,24 +96,24 @@ func (d *Directory) Apply(events []core.Event) {
 	defer d.mu.Unlock()
 	for i := range events {
 		switch e := &events[i]; e.Kind {
-		case core.Changed, core.LocalChanged:
+		case step.Changed, step.LocalChanged:
 			c := Change{before: e.Before, after: e.After, reason: e.Reason}
 			if e.By != d.self {
 				c.by = e.By
 			}
 			if e.After.State == 0 {
 				d.forget(e.Before.Name)
-			} else if e.Kind == core.LocalChanged && e.Reason == protocol.Refuted {
+			} else if e.Kind == step.LocalChanged && e.Reason == protocol.Refuted {
 				d.renew(c)
 			} else {
 				d.change(c)
 			}
-		case core.Dismissed:
+		case step.Dismissed:
 			c := Change{after: e.After, reason: protocol.Dismissed, by: e.By}
 			c.after.State = wire.Left
 			d.change(c)
-		case core.Isolated, core.Reconnected:
-			d.isolated = e.Kind == core.Isolated
+		case step.Isolated, step.Reconnected:
+			d.isolated = e.Kind == step.Isolated
 			about := EventReconnected
 			if d.isolated {
 				about = EventIsolated
@@ -122,11 +122,11 @@ func (d *Directory) Apply(events []core.Event) {
 				d.renewLinks()
 			}
 			d.tellSelf(about, "")
-		case core.Probed:
+		case step.Probed:
 			d.noteProbe(&e.After, e.Took)
-		case core.DeclaredFailed:
+		case step.DeclaredFailed:
 			d.tellSelf(EventDeclaredFailed, e.By)
-		case core.Conflicted:
+		case step.Conflicted:
 			other := e.After
 			other.State = wire.Alive
 			d.notify(Change{after: other, about: EventConflict}, (*Subscription).note)
@@ -180,7 +180,7 @@ func (d *Directory) store(c *Change) {
 	}
 	d.renewLink(e, c)
 	m := &c.after
-	id := core.Identity{Name: m.Name, Addr: m.Addr, Meta: m.Meta, Token: m.Token, Epoch: m.Epoch}
+	id := step.Identity{Name: m.Name, Addr: m.Addr, Meta: m.Meta, Token: m.Token, Epoch: m.Epoch}
 	if !known || *e.Identity != id {
 		e.Identity = d.share(id)
 	}

@@ -6,19 +6,19 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/wire"
 )
 
 func filledDirectory(members int) *Directory {
 	d := testDirectory(wire.Member{Name: "self", State: wire.Alive})
-	events := make([]core.Event, 0, members)
+	events := make([]step.Event, 0, members)
 	for i := 1; i < members; i++ {
 		// Neither in order nor in reverse.
 		name := fmt.Sprintf("member-%d", i*7919%members)
-		events = append(events, core.Event{
-			Kind: core.Changed, Reason: protocol.Announced,
+		events = append(events, step.Event{
+			Kind: step.Changed, Reason: protocol.Announced,
 			After: wire.Member{Name: name, Addr: "127.0.0.1:7946", State: wire.State(1 + i%4)},
 		})
 	}
@@ -64,8 +64,8 @@ func TestDirectoryLendsWhatNobodyChanges(t *testing.T) {
 	before := membersOf(lent)
 	changed := before[3]
 	changed.State, changed.Incarnation = wire.Failed, 9
-	d.Apply([]core.Event{{Kind: core.Changed, After: changed}})
-	d.Apply([]core.Event{{Kind: core.Changed, After: wire.Member{Name: "new", State: wire.Alive}}})
+	d.Apply([]step.Event{{Kind: step.Changed, After: changed}})
+	d.Apply([]step.Event{{Kind: step.Changed, After: wire.Member{Name: "new", State: wire.Alive}}})
 	if !slices.Equal(membersOf(lent), before) {
 		t.Error("what was lent has changed")
 	}
@@ -80,11 +80,11 @@ func TestDirectoryLendsWhatNobodyChanges(t *testing.T) {
 func TestDirectoryFollowsComingAndGoing(t *testing.T) {
 	d := filledDirectory(3)
 	m := wire.Member{Name: "aaa", State: wire.Left}
-	d.Apply([]core.Event{{Kind: core.Changed, After: m}})
+	d.Apply([]step.Event{{Kind: step.Changed, After: m}})
 	if l := d.List(); len(l) != 4 || l[0] != m {
 		t.Errorf("after one came: %v", l)
 	}
-	d.Apply([]core.Event{{Kind: core.Changed, Before: m}})
+	d.Apply([]step.Event{{Kind: step.Changed, Before: m}})
 	if l := d.List(); len(l) != 3 || l[0] == m {
 		t.Errorf("after it was forgotten: %v", l)
 	}
@@ -110,7 +110,7 @@ func TestDirectoryKeepsUpWithOurRefutations(t *testing.T) {
 		{Name: "self", State: wire.Alive, Epoch: 1, Incarnation: 1},
 		{Name: "self", State: wire.Alive, Epoch: 2},
 	} {
-		d.Apply([]core.Event{{Kind: core.LocalChanged, Before: d.Local(), After: after, Reason: protocol.Refuted}})
+		d.Apply([]step.Event{{Kind: step.LocalChanged, Before: d.Local(), After: after, Reason: protocol.Refuted}})
 		if d.Local() != after {
 			t.Errorf("we are %+v, want %+v", d.Local(), after)
 		}
@@ -130,8 +130,8 @@ func TestUnknownPeerAllocatesNothing(t *testing.T) {
 // testDirectory returns the directory of a transport whose packets come from
 // the addresses that packets are sent to.
 func testDirectory(self wire.Member) *Directory {
-	shared := make(map[core.Identity]*core.Identity) // as in the table of a Machine
-	return New(self, false, func(id core.Identity) *core.Identity {
+	shared := make(map[step.Identity]*step.Identity) // as in the table of a Machine
+	return New(self, false, func(id step.Identity) *step.Identity {
 		if shared[id] == nil {
 			shared[id] = new(id)
 		}
@@ -159,7 +159,7 @@ func TestOwnRefutations(t *testing.T) {
 	drained(s)
 	refuted := self
 	refuted.Incarnation, refuted.Meta = 7, "set on probation"
-	d.Apply([]core.Event{{Kind: core.LocalChanged, Before: self, After: refuted, Reason: protocol.Refuted}})
+	d.Apply([]step.Event{{Kind: step.LocalChanged, Before: self, After: refuted, Reason: protocol.Refuted}})
 	if got := drained(s); len(got) != 1 || got[0].Kind != EventUpdated {
 		t.Errorf("metadata that is announced with a refutation: %v", got)
 	}
@@ -171,9 +171,9 @@ func TestOwnRefutations(t *testing.T) {
 	one.Meta, one.Incarnation = "one", 1
 	two.Meta, two.Epoch = "one", 2
 	three.Meta, three.Epoch, three.Incarnation = "three", 2, 1
-	d.Apply([]core.Event{{Kind: core.LocalChanged, Before: self, After: one, Reason: protocol.Announced}})
-	d.Apply([]core.Event{{Kind: core.LocalChanged, Before: one, After: two, Reason: protocol.Refuted}})
-	d.Apply([]core.Event{{Kind: core.LocalChanged, Before: two, After: three, Reason: protocol.Announced}})
+	d.Apply([]step.Event{{Kind: step.LocalChanged, Before: self, After: one, Reason: protocol.Announced}})
+	d.Apply([]step.Event{{Kind: step.LocalChanged, Before: one, After: two, Reason: protocol.Refuted}})
+	d.Apply([]step.Event{{Kind: step.LocalChanged, Before: two, After: three, Reason: protocol.Announced}})
 	for _, e := range drained(s) {
 		if e.Kind != EventUpdated {
 			t.Errorf("our own user is told %v of ourselves, %v", e.Kind, e.Reason)
@@ -196,7 +196,7 @@ func TestLoggerMayReadMembers(t *testing.T) {
 	}, nil)
 	m, _ := d.Member("member-1")
 	m.Meta = "new"
-	d.Apply([]core.Event{{Kind: core.Changed, Reason: protocol.Announced, After: m}})
+	d.Apply([]step.Event{{Kind: step.Changed, Reason: protocol.Announced, After: m}})
 	if !asked {
 		t.Error("the Logger was not asked")
 	}
@@ -206,24 +206,24 @@ func TestLoggerMayReadMembers(t *testing.T) {
 // the reverse. An isolation comes before the failures that follow from it, also if
 // one of them replaces a suspicion that was put back.
 func TestPutBackWithIsolation(t *testing.T) {
-	isolated, reconnected := core.Event{Kind: core.Isolated}, core.Event{Kind: core.Reconnected}
-	change := func(before, after wire.State) core.Event {
-		return core.Event{Kind: core.Changed, Before: member(before, 1, ""), After: member(after, 1, "")}
+	isolated, reconnected := step.Event{Kind: step.Isolated}, step.Event{Kind: step.Reconnected}
+	change := func(before, after wire.State) step.Event {
+		return step.Event{Kind: step.Changed, Before: member(before, 1, ""), After: member(after, 1, "")}
 	}
 	for _, test := range []struct {
-		taken  core.Event
-		during []core.Event
+		taken  step.Event
+		during []step.Event
 		want   []EventKind
 	}{
-		{isolated, []core.Event{reconnected}, nil},
-		{reconnected, []core.Event{isolated}, nil},
-		{change(wire.Alive, wire.Suspect), []core.Event{isolated, change(wire.Suspect, wire.Failed)}, []EventKind{EventIsolated, EventFailed}},
+		{isolated, []step.Event{reconnected}, nil},
+		{reconnected, []step.Event{isolated}, nil},
+		{change(wire.Alive, wire.Suspect), []step.Event{isolated, change(wire.Suspect, wire.Failed)}, []EventKind{EventIsolated, EventFailed}},
 	} {
 		d := testDirectory(wire.Member{Name: "self", State: wire.Alive})
-		d.Apply([]core.Event{change(0, wire.Alive)})
+		d.Apply([]step.Event{change(0, wire.Alive)})
 		s := d.Subscribe()
 		drained(s)
-		d.Apply([]core.Event{test.taken})
+		d.Apply([]step.Event{test.taken})
 		c, _ := s.Next()
 		d.Apply(test.during)
 		s.putBack(c)

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"sync/atomic"
 
-	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/wire"
 )
 
@@ -41,8 +41,8 @@ func (l *List) Return() { l.readers.Add(-1) }
 func (l *List) Counts() Counts { return l.counts }
 
 // Identities iterates over the identities and states of the members, by name.
-func (l *List) Identities() iter.Seq2[*core.Identity, wire.State] {
-	return func(yield func(*core.Identity, wire.State) bool) {
+func (l *List) Identities() iter.Seq2[*step.Identity, wire.State] {
+	return func(yield func(*step.Identity, wire.State) bool) {
 		for p := range l.pieces {
 			entries := l.pieces[p].entries
 			for i := range entries {

@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/wire"
@@ -24,8 +24,8 @@ func membersOf(l *List) (all []wire.Member) {
 	return all
 }
 
-func changed(m wire.Member) []core.Event   { return []core.Event{{Kind: core.Changed, After: m}} }
-func forgotten(m wire.Member) []core.Event { return []core.Event{{Kind: core.Changed, Before: m}} }
+func changed(m wire.Member) []step.Event   { return []step.Event{{Kind: step.Changed, After: m}} }
+func forgotten(m wire.Member) []step.Event { return []step.Event{{Kind: step.Changed, Before: m}} }
 
 // Each borrowed list stays as it was, while the directory grows and shrinks.
 func TestListFollowsAMap(t *testing.T) {
@@ -83,7 +83,7 @@ func TestChangeAndReadCopyOnePiece(t *testing.T) {
 	const members = 4000
 	d, m := filledDirectory(members), wire.Member{Name: "member-2000-and-a-half", State: wire.Alive}
 	got := allocated(func() {
-		for _, change := range [][]core.Event{changed(m), changed(m), forgotten(m)} {
+		for _, change := range [][]step.Event{changed(m), changed(m), forgotten(m)} {
 			for range d.All() {
 				d.Apply(change) // which would block if the reader had the lock
 				break
@@ -94,7 +94,7 @@ func TestChangeAndReadCopyOnePiece(t *testing.T) {
 		t.Errorf("three changes and reads among %d members allocate %d bytes", members, got)
 	}
 	m, _ = d.Member("member-4")
-	probe := []core.Event{{Kind: core.Probed, After: m, Took: time.Millisecond}}
+	probe := []step.Event{{Kind: step.Probed, After: m, Took: time.Millisecond}}
 	if n := testing.AllocsPerRun(10, func() { d.Borrow(); d.Apply(probe) }); n != 0 {
 		t.Errorf("a probe during a read allocates %v times", n)
 	}
@@ -152,7 +152,7 @@ func TestReadersDuringChanges(t *testing.T) {
 	go func() { readers.Wait(); close(done) }()
 	for {
 		d.Apply(append(changed(a), changed(z)...))
-		d.Apply([]core.Event{{Kind: core.Probed, After: a, Took: 1}, {Kind: core.Reconnected}})
+		d.Apply([]step.Event{{Kind: step.Probed, After: a, Took: 1}, {Kind: step.Reconnected}})
 		d.Apply(append(forgotten(a), forgotten(z)...))
 		select {
 		case <-done:
@@ -167,7 +167,7 @@ func TestReadersDuringChanges(t *testing.T) {
 // members.
 func BenchmarkReadAfterChange(b *testing.B) {
 	d, m := filledDirectory(10_000), wire.Member{Name: "member-5000-and-a-half", State: wire.Alive}
-	changes := [][]core.Event{changed(m), forgotten(m)}
+	changes := [][]step.Event{changed(m), forgotten(m)}
 	b.ReportAllocs()
 	for i, live := 0, 0; b.Loop(); i++ {
 		d.Apply(changes[i%2])
@@ -182,7 +182,7 @@ func BenchmarkReadAfterChange(b *testing.B) {
 // BenchmarkChangeDuringRead measures what a reader costs the protocol.
 func BenchmarkChangeDuringRead(b *testing.B) {
 	d, m := filledDirectory(10_000), wire.Member{Name: "member-5000-and-a-half", State: wire.Alive}
-	changes := [][]core.Event{changed(m), forgotten(m)}
+	changes := [][]step.Event{changed(m), forgotten(m)}
 	b.ReportAllocs()
 	for i := 0; b.Loop(); i++ {
 		l := d.Borrow()

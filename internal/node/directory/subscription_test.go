@@ -5,7 +5,7 @@ import (
 	"math/rand/v2"
 	"testing"
 
-	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/wire"
@@ -73,7 +73,7 @@ type walk struct {
 	names int
 }
 
-func (w *walk) step() core.Event {
+func (w *walk) step() step.Event {
 	name := fmt.Sprintf("m%d", w.rng.IntN(w.names))
 	before := w.table[name]
 	after := before
@@ -81,7 +81,7 @@ func (w *walk) step() core.Event {
 	case 0:
 		if before.State != 0 && !protocol.Live(before.State) {
 			delete(w.table, name)
-			return core.Event{Kind: core.Changed, Before: before, Reason: protocol.Forgotten}
+			return step.Event{Kind: step.Changed, Before: before, Reason: protocol.Forgotten}
 		}
 	case 1:
 		after.Meta = fmt.Sprint(w.rng.IntN(3))
@@ -91,7 +91,7 @@ func (w *walk) step() core.Event {
 	after.Name, after.Addr = name, name
 	after.State = wire.State(1 + w.rng.IntN(4))
 	w.table[name] = after
-	return core.Event{Kind: core.Changed, Before: before, After: after, Reason: protocol.Announced}
+	return step.Event{Kind: step.Changed, Before: before, After: after, Reason: protocol.Announced}
 }
 
 // TestSubscribersHearSoundStories lets readers of all speeds, that come and go,
@@ -141,7 +141,7 @@ func TestSubscribersHearSoundStories(t *testing.T) {
 		if rng.IntN(200) == 0 {
 			readers = append(readers, &reader{d.Subscribe(), newOrder(), map[string]wire.Member{}, map[string]wire.Member{}})
 		}
-		d.Apply([]core.Event{w.step()})
+		d.Apply([]step.Event{w.step()})
 		for i, r := range readers {
 			if rng.IntN(i+1) == 0 {
 				read(r)
@@ -195,10 +195,10 @@ func checkUnread(t *testing.T, most int, read func(*Directory)) {
 		m := wire.Member{Name: fmt.Sprint(i), State: wire.Alive}
 		gone := m
 		gone.State = wire.Failed
-		d.Apply([]core.Event{{Kind: core.Changed, After: m, Reason: protocol.Announced}})
+		d.Apply([]step.Event{{Kind: step.Changed, After: m, Reason: protocol.Announced}})
 		read(d)
-		d.Apply([]core.Event{{Kind: core.Changed, Before: m, After: gone, Reason: protocol.Expired}})
-		d.Apply([]core.Event{{Kind: core.Changed, Before: gone, Reason: protocol.Forgotten}})
+		d.Apply([]step.Event{{Kind: step.Changed, Before: m, After: gone, Reason: protocol.Expired}})
+		d.Apply([]step.Event{{Kind: step.Changed, Before: gone, Reason: protocol.Forgotten}})
 		if n := len(sub.pending) + sub.order.Len(); n > most {
 			t.Fatalf("%d entries wait after %d members came and went", n, i+1)
 		}
@@ -213,15 +213,15 @@ func checkUnread(t *testing.T, most int, read func(*Directory)) {
 func TestForgottenMemberIsStillReported(t *testing.T) {
 	d := testDirectory(wire.Member{Name: "self", State: wire.Alive})
 	m := wire.Member{Name: "m", State: wire.Alive}
-	d.Apply([]core.Event{{Kind: core.Changed, After: m}})
+	d.Apply([]step.Event{{Kind: step.Changed, After: m}})
 	sub := d.Subscribe()
 	for range 2 {
 		sub.Next()
 	}
 	gone := m
 	gone.State = wire.Failed
-	d.Apply([]core.Event{{Kind: core.Changed, Before: m, After: gone, Reason: protocol.Expired}})
-	d.Apply([]core.Event{{Kind: core.Changed, Before: gone, Reason: protocol.Forgotten}})
+	d.Apply([]step.Event{{Kind: step.Changed, Before: m, After: gone, Reason: protocol.Expired}})
+	d.Apply([]step.Event{{Kind: step.Changed, Before: gone, Reason: protocol.Forgotten}})
 	events, _ := next(sub)
 	if len(events) != 1 || events[0].Kind != EventFailed || events[0].Reason != explain(protocol.Expired) {
 		t.Errorf("heard %+v, want that it failed", events)

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/node/cause"
 	"github.com/swim-go/swim/internal/node/support"
 	"github.com/swim-go/swim/internal/protocol"
@@ -33,7 +33,7 @@ func misnamed(in *Inbound) error {
 // Dial opens a stream for a packet of a Machine, and submits the response. The
 // stream ends with call, which is nil if no caller waits. dialTime is the
 // maximum time to open it, or 0.
-func (p *Port) Dial(call context.Context, dialTime time.Duration, packet *core.Packet) {
+func (p *Port) Dial(call context.Context, dialTime time.Duration, packet *step.Packet) {
 	leave, ok := p.tryStream(packet.Msg.Kind)
 	if !ok {
 		p.Counters.TooManyStreams.Add(1)
@@ -187,7 +187,7 @@ func (p *Port) exchangeOnce(ctx context.Context, dialTime time.Duration, to stri
 		err = rejectionIn(frame.first())
 	}
 	if err == nil {
-		from := core.Path{Addr: to, Stream: true, Identity: p.identity(conn)}
+		from := step.Path{Addr: to, Stream: true, Identity: p.identity(conn)}
 		err = p.withMessage(ctx, frame, from, use)
 	}
 	switch {

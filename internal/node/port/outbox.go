@@ -4,7 +4,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/node/cause"
 	"github.com/swim-go/swim/internal/protocol"
 )
@@ -56,7 +56,7 @@ type outbound struct {
 //
 // The error is cause.ErrDropped, or the error of the Sealer or the Transport.
 // The writer reports its errors to the handler.
-func (p *Port) Send(packet *core.Packet, direct, unknown bool) error {
+func (p *Port) Send(packet *step.Packet, direct, unknown bool) error {
 	most := p.cfg.MessageBytes
 	out, _ := p.outbounds.Get().(*outbound)
 	if out == nil {

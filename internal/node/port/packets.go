@@ -1,7 +1,7 @@
 package port
 
 import (
-	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/net/sockerr"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/wire"
@@ -14,7 +14,7 @@ type Inbound struct {
 	plain  []byte // the opened packet, if it was sealed
 	room   []byte // the decompressed message, if it was compressed
 	Msg    wire.Message
-	From   core.Path
+	From   step.Path
 	bytes  int // size of the encoded message
 	// Unknown reports that no member sends packets from that source.
 	Unknown bool
@@ -70,7 +70,7 @@ func (p *Port) readPackets() {
 		if identity == "" && p.layers.traces {
 			identity = p.tracePacket(in.packet[:size], from)
 		}
-		in.From = core.Path{Addr: from, Identity: identity}
+		in.From = step.Path{Addr: from, Identity: identity}
 		if !p.accept(in, in.packet[:size]) {
 			continue
 		}

@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/node/directory"
 	"github.com/swim-go/swim/transport"
 	"github.com/swim-go/swim/wire"
@@ -12,9 +12,9 @@ import (
 
 // sourcesOf returns the sources of live members at the addresses.
 func sourcesOf(anyPort bool, addrs ...string) *directory.Sources {
-	d := directory.New(wire.Member{Name: "self", State: wire.Alive}, anyPort, func(id core.Identity) *core.Identity { return &id })
+	d := directory.New(wire.Member{Name: "self", State: wire.Alive}, anyPort, func(id step.Identity) *step.Identity { return &id })
 	for _, addr := range addrs {
-		d.Apply([]core.Event{{Kind: core.Changed, After: wire.Member{Name: addr, Addr: addr, State: wire.Alive}}})
+		d.Apply([]step.Event{{Kind: step.Changed, After: wire.Member{Name: addr, Addr: addr, State: wire.Alive}}})
 	}
 	return d.Sources()
 }

@@ -6,7 +6,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/net/netaddr"
 	"github.com/swim-go/swim/internal/node/cause"
 	"github.com/swim-go/swim/internal/node/ratelimit"
@@ -106,7 +106,7 @@ func (p *Port) NoteRefusal(from, reason string) { p.refusals.note(from, reason) 
 
 // sourceOf returns the source of a message: the address for packets, and the
 // host for connections, of which each has another port.
-func (p *Port) sourceOf(path *core.Path, from string) string {
+func (p *Port) sourceOf(path *step.Path, from string) string {
 	if path.Stream || p.layers.AnyPort {
 		return netaddr.Host(from)
 	}

@@ -7,7 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/params"
 	"github.com/swim-go/swim/wire"
 )
 
@@ -78,7 +78,7 @@ func (q *sendQueue) signal() {
 func (s *sendQueues) next(q *sendQueue, last bool) (m *wire.Message, unconfirmed bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for !last && q.written < min(len(q.messages), core.MaxUnconfirmed) {
+	for !last && q.written < min(len(q.messages), params.MaxUnconfirmed) {
 		if next := q.messages[q.written]; next.call.Err() == nil {
 			q.written++
 			return &next.msg, true

@@ -4,7 +4,7 @@ import (
 	"context"
 	"testing"
 
-	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/params"
 	"github.com/swim-go/swim/wire"
 )
 
@@ -22,7 +22,7 @@ func TestQueueForgetsEndedCalls(t *testing.T) {
 		s.next(q, false)
 		end()
 	}
-	if q.written != core.MaxUnconfirmed || len(q.messages) != core.MaxUnconfirmed+1 {
+	if q.written != params.MaxUnconfirmed || len(q.messages) != params.MaxUnconfirmed+1 {
 		t.Errorf("%d messages are queued, %d of them written", len(q.messages), q.written)
 	}
 }

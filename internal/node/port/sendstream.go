@@ -9,7 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/net/sockerr"
 	"github.com/swim-go/swim/internal/node/cause"
 	"github.com/swim-go/swim/internal/node/support"
@@ -223,7 +223,7 @@ func (s *sendStream) Write(p []byte) (written int, err error) {
 // readConfirmations passes the responses of the member to the loop. It returns
 // why there are no more.
 func (p *Port) readConfirmations(ctx context.Context, s *sendStream) error {
-	from := core.Path{Addr: s.to, Stream: true}
+	from := step.Path{Addr: s.to, Stream: true}
 	for {
 		frame, err := p.receiveFrame(s.conn)
 		if err == nil {

@@ -6,7 +6,7 @@ import (
 	"io"
 	"strings"
 
-	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/node/cause"
 	"github.com/swim-go/swim/internal/node/support"
 	"github.com/swim-go/swim/internal/protocol"
@@ -88,7 +88,7 @@ func (p *Port) respond(ctx context.Context, s *peerStream, frame *unopenedFrame)
 	}
 	var response *wire.Message
 	var sender string
-	from := core.Path{Addr: s.RemoteAddr().String(), Stream: true, Identity: p.identity(s.conn)}
+	from := step.Path{Addr: s.RemoteAddr().String(), Stream: true, Identity: p.identity(s.conn)}
 	err = p.withMessage(ctx, frame, from, func(in *Inbound) (err error) {
 		sender = strings.Clone(in.Msg.Sender.Name)
 		if response, err = p.submit(ctx, in); err != nil || response != nil {
@@ -141,7 +141,7 @@ func (p *Port) slowDown(ctx context.Context, from string) bool {
 // withMessage decodes the message in a frame and calls use with it. A frame can
 // decode to hundreds of times its size, so only a few messages exist at the
 // same time, however many streams are open.
-func (p *Port) withMessage(ctx context.Context, frame *unopenedFrame, from core.Path, use func(*Inbound) error) error {
+func (p *Port) withMessage(ctx context.Context, frame *unopenedFrame, from step.Path, use func(*Inbound) error) error {
 	defer frame.free()
 	if err := p.beginCoding(ctx); err != nil {
 		return err
@@ -168,7 +168,7 @@ func (p *Port) submit(ctx context.Context, in *Inbound) (*wire.Message, error) {
 
 // Reply gives a response to the goroutine that serves the stream of the request
 // in. A response to an earlier request comes too late: its stream is closed.
-func (p *Port) Reply(response *core.Packet, in *Inbound) {
+func (p *Port) Reply(response *step.Packet, in *Inbound) {
 	if in == nil || in.Reply == nil || in.From.Addr != response.To {
 		p.Counters.StreamsGone.Add(1)
 		return

@@ -9,7 +9,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/net/sockerr"
 	"github.com/swim-go/swim/internal/node/cause"
 	"github.com/swim-go/swim/internal/protocol"
@@ -86,7 +86,7 @@ func (p *Port) askGreeting(ctx context.Context, conn *conn, a watch.Action, self
 	if err := rejectionIn(frame.first()); err != nil {
 		return 0, "", err
 	}
-	from := core.Path{Addr: a.Addr, Stream: true, Identity: p.identity(conn)}
+	from := step.Path{Addr: a.Addr, Stream: true, Identity: p.identity(conn)}
 	err = p.withMessage(ctx, frame, from, func(in *Inbound) error {
 		if in.Msg.Kind != protocol.Watched || in.Msg.Sender.Name != a.Name || protocol.CheckMessage(&in.Msg) != nil || !from.Allows(a.Name) {
 			return cause.ErrRejected

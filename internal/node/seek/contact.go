@@ -7,7 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/bootstrap"
 	"github.com/swim-go/swim/internal/node/cause"
 	"github.com/swim-go/swim/internal/node/support"
 	"github.com/swim-go/swim/internal/protocol/envelope"
@@ -80,7 +80,7 @@ func (c *contact) add(ctx context.Context, seeds []seed) <-chan contacted {
 	results, crowded := make(chan contacted, len(seeds)), c.added > crowd
 	for i, s := range seeds {
 		go func() {
-			err := c.joinSeed(ctx, s, core.SeedDelay(i), crowded)
+			err := c.joinSeed(ctx, s, bootstrap.SeedDelay(i), crowded)
 			if err == nil {
 				c.accepted.Add(1)
 			} else if !errors.Is(err, errSkipped) && !errors.Is(err, errLate) && !errors.Is(err, cause.ErrSelf) {

@@ -11,7 +11,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/bootstrap"
 	"github.com/swim-go/swim/internal/node/cause"
 	"github.com/swim-go/swim/internal/node/directory"
 	"github.com/swim-go/swim/internal/node/port"
@@ -21,7 +21,7 @@ import (
 // Node is all that this package may do with its node. The methods are called
 // concurrently.
 type Node interface {
-	Situation() core.Situation // core.Gone if the node is closed
+	Situation() bootstrap.Situation // bootstrap.Gone if the node is closed
 	// Knock asks in a packet whether a node runs at addr. responded is called at
 	// most once, under the node's lock, and must not block.
 	Knock(ctx context.Context, addr string, responded func()) error
@@ -51,7 +51,7 @@ type Joiner struct {
 func (j *Joiner) Join(ctx context.Context, seeds []string) (accepted bool, err error) {
 	// After the first success the other seeds are contacted in the
 	// background, when ctx may have ended.
-	contact, cancel := context.WithTimeout(j.Context, core.SeedTimeout)
+	contact, cancel := context.WithTimeout(j.Context, bootstrap.SeedTimeout)
 	if ctx.Err() != nil { // or a seed could be faster than the select below
 		cancel()
 	}

@@ -10,7 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/bootstrap"
 	"github.com/swim-go/swim/internal/net/address"
 	"github.com/swim-go/swim/internal/node/cause"
 	"github.com/swim-go/swim/internal/node/snapshot"
@@ -31,7 +31,7 @@ var (
 )
 
 // Seeker contacts the seeds and the members in the snapshot in the background,
-// by the rule of [core.SeedSchedule].
+// by the rule of [bootstrap.SeedSchedule].
 type Seeker struct {
 	*Joiner
 	seeds    []string                                // Config.Seeds
@@ -62,15 +62,15 @@ func NewSeeker(j *Joiner, seeds []string, discover func(context.Context) ([]stri
 // negative, until it has found another member.
 func (s *Seeker) Seek(interval time.Duration) {
 	defer s.ended.Store(true)
-	schedule, failed := core.NewSeedSchedule(interval), false
+	schedule, failed := bootstrap.NewSeedSchedule(interval), false
 	for {
 		switch schedule.Begin(s.Node.Situation()) {
-		case core.NoMoreRounds:
+		case bootstrap.NoMoreRounds:
 			return
-		case core.LookAround:
+		case bootstrap.LookAround:
 			failed = false
 			s.lookAround()
-		case core.FindCluster:
+		case bootstrap.FindCluster:
 			failed = !s.findCluster(failed)
 		}
 		if !s.retries.Sleep(schedule.End(s.Node.Situation(), failed, s.Random), s.Closing, s.retry) {
@@ -103,11 +103,11 @@ func (s *Seeker) Problems(ctx context.Context, retry bool) (empty, rejected erro
 // alone.
 func (s *Seeker) retry() {
 	switch s.Node.Situation() {
-	case core.Gone:
-	case core.Alone:
+	case bootstrap.Gone:
+	case bootstrap.Alone:
 		s.findCluster(true)
 	default:
-		ctx, cancel := context.WithTimeout(s.Context, core.SeedTimeout)
+		ctx, cancel := context.WithTimeout(s.Context, bootstrap.SeedTimeout)
 		defer cancel()
 		s.lookUp(ctx)
 	}
@@ -125,7 +125,7 @@ func loadError(p *atomic.Pointer[error]) error {
 // set.
 func (s *Seeker) findCluster(quiet bool) bool {
 	defer s.tried.Store(true)
-	ctx, cancel := context.WithTimeout(s.Context, core.SeedTimeout)
+	ctx, cancel := context.WithTimeout(s.Context, bootstrap.SeedTimeout)
 	defer cancel()
 	found, problems := s.lookUp(ctx)
 	// The first node does not wait until the streams to vanished members have failed.
@@ -140,7 +140,7 @@ func (s *Seeker) findCluster(quiet bool) bool {
 	}
 	remembered := s.remembered(ctx, found, func(seed) bool { return false })
 	lives := func(f seed) bool { return s.Directory.LivesAt(f.addr) }
-	if i := slices.IndexFunc(remembered, lives); i >= 0 && s.Node.Situation() == core.Connected { // one of them is enough
+	if i := slices.IndexFunc(remembered, lives); i >= 0 && s.Node.Situation() == bootstrap.Connected { // one of them is enough
 		remembered = append(remembered[:i+1], slices.DeleteFunc(remembered[i+1:], lives)...)
 	}
 	accepted, failed := s.contact(ctx, alternate(found, remembered, maxSeedAddrs), !s.OnlySelf(), own)
@@ -165,10 +165,10 @@ func (s *Seeker) findCluster(quiet bool) bool {
 // lookAround contacts some of the seeds and remembered members where no live
 // member is, if this node is among the few that do so in this round.
 func (s *Seeker) lookAround() {
-	if !core.LooksAround(s.Directory.Live(), s.Random) {
+	if !bootstrap.LooksAround(s.Directory.Live(), s.Random) {
 		return
 	}
-	ctx, cancel := context.WithTimeout(s.Context, core.SeedTimeout)
+	ctx, cancel := context.WithTimeout(s.Context, bootstrap.SeedTimeout)
 	defer cancel()
 	found, problems := s.lookUp(ctx)
 	names, addrs := make(map[string]bool), make(map[string]bool)
@@ -180,7 +180,7 @@ func (s *Seeker) lookAround() {
 	present := func(f seed) bool { return addrs[f.addr] || names[f.member] }
 	absent := s.remembered(ctx, found, present)
 	found = slices.DeleteFunc(found, present)
-	_, failed := s.contact(ctx, append(found[:min(len(found), core.EnoughSeeds)], s.likely(ctx, absent)...), false, func() {})
+	_, failed := s.contact(ctx, append(found[:min(len(found), bootstrap.EnoughSeeds)], s.likely(ctx, absent)...), false, func() {})
 	if problems = append(problems, failed...); len(problems) > 0 && s.Log.Debugs() {
 		s.Log.Debug("seeds without a live member", "error", errors.Join(problems...))
 	}
@@ -213,7 +213,7 @@ func (s *Seeker) likely(ctx context.Context, absent []seed) (likely []seed) {
 func (s *Seeker) contact(ctx context.Context, seeds []seed, decides bool, own func()) (accepted int, problems []error) {
 	slices.SortStableFunc(seeds, func(a, b seed) int { return s.waited[b.addr] - s.waited[a.addr] })
 	waited := make(map[string]int)
-	results := s.newContact(core.EnoughSeeds, decides).add(ctx, seeds)
+	results := s.newContact(bootstrap.EnoughSeeds, decides).add(ctx, seeds)
 	for range seeds {
 		switch r := <-results; {
 		case r.err == nil, errors.Is(r.err, cause.ErrNotMerged): // Ready waits for the state
@@ -283,7 +283,7 @@ func (s *Seeker) remembered(ctx context.Context, given []seed, present func(seed
 // resolveSome returns the addresses of seeds, in random order. If there are too
 // many, a random selection is looked up, so that no seed is left out for good.
 func (s *Seeker) resolveSome(ctx context.Context, texts []string) (found []seed, problems []error) {
-	ctx, cancel := context.WithTimeout(ctx, core.SeedTimeout/2) // a silent name must leave time for the others
+	ctx, cancel := context.WithTimeout(ctx, bootstrap.SeedTimeout/2) // a silent name must leave time for the others
 	defer cancel()
 	texts = slices.Clone(texts)
 	s.Random.Shuffle(len(texts), func(i, j int) { texts[i], texts[j] = texts[j], texts[i] })

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"testing"
 
-	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/node/directory"
 	"github.com/swim-go/swim/internal/node/port"
 	"github.com/swim-go/swim/internal/node/support"
@@ -28,7 +28,7 @@ func TestTooManySeeds(t *testing.T) {
 	}
 	env, end, _ := support.NewEnv(nil)
 	defer end()
-	j := &Joiner{Env: env, Layers: port.ReadLayers(tr, nil, ""), Directory: directory.New(wire.Member{Name: "a"}, false, func(id core.Identity) *core.Identity { return &id })}
+	j := &Joiner{Env: env, Layers: port.ReadLayers(tr, nil, ""), Directory: directory.New(wire.Member{Name: "a"}, false, func(id step.Identity) *step.Identity { return &id })}
 	s := NewSeeker(j, nil, func(context.Context) ([]string, error) { return seeds, nil }, nil)
 	seen := make(map[string]bool)
 	for range 4 {

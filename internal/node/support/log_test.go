@@ -6,7 +6,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/node/directory"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/wire"
@@ -14,15 +14,15 @@ import (
 
 // testDirectory returns a directory with this node and other members.
 func testDirectory(self wire.Member, others ...wire.Member) *directory.Directory {
-	shared := make(map[core.Identity]*core.Identity) // as in the table of a Machine
-	d := directory.New(self, false, func(id core.Identity) *core.Identity {
+	shared := make(map[step.Identity]*step.Identity) // as in the table of a Machine
+	d := directory.New(self, false, func(id step.Identity) *step.Identity {
 		if shared[id] == nil {
 			shared[id] = new(id)
 		}
 		return shared[id]
 	})
 	for _, m := range others {
-		d.Apply([]core.Event{{Kind: core.Changed, After: m}})
+		d.Apply([]step.Event{{Kind: step.Changed, After: m}})
 	}
 	return d
 }
@@ -45,7 +45,7 @@ func TestUnwantedChangesAllocateNothing(t *testing.T) {
 	drained(s)
 	before, _ := d.Member("member-1")
 	after := before
-	change := []core.Event{{Kind: core.Changed, Reason: protocol.Announced}}
+	change := []step.Event{{Kind: step.Changed, Reason: protocol.Announced}}
 	if n := testing.AllocsPerRun(100, func() {
 		after.Incarnation++
 		after.Meta = []string{"a", "b"}[after.Incarnation%2]

@@ -1,21 +1,21 @@
-package core_test
+package bootstrap_test
 
 import (
 	"math/rand/v2"
 	"testing"
 	"time"
 
-	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/bootstrap"
 )
 
 func TestSeedSchedule(t *testing.T) {
-	const find, look, stop = core.FindCluster, core.LookAround, core.NoMoreRounds
-	const alone, cutOff, connected = core.Alone, core.CutOff, core.Connected
+	const find, look, stop = bootstrap.FindCluster, bootstrap.LookAround, bootstrap.NoMoreRounds
+	const alone, cutOff, connected = bootstrap.Alone, bootstrap.CutOff, bootstrap.Connected
 	type round struct {
-		before core.Situation
-		work   core.SeedRound
+		before bootstrap.Situation
+		work   bootstrap.SeedRound
 		failed bool
-		after  core.Situation
+		after  bootstrap.Situation
 		pause  time.Duration // in seconds
 	}
 	for name, test := range map[string]struct {
@@ -40,11 +40,11 @@ func TestSeedSchedule(t *testing.T) {
 			{cutOff, find, false, cutOff, 1},
 			{connected, find, false, connected, 4},
 			{connected, look, false, connected, 4},
-			{before: core.Gone, work: stop},
+			{before: bootstrap.Gone, work: stop},
 		}},
 		"until the first member": {-1, []round{{alone, find, true, alone, 1}, {before: connected, work: stop}}},
 	} {
-		s, rng := core.NewSeedSchedule(test.interval), rand.New(rand.NewPCG(1, 1))
+		s, rng := bootstrap.NewSeedSchedule(test.interval), rand.New(rand.NewPCG(1, 1))
 		for i, r := range test.rounds {
 			if work := s.Begin(r.before); work != r.work {
 				t.Fatalf("%s: round %d has work %d, want %d", name, i, work, r.work)
@@ -60,7 +60,7 @@ func TestSeedSchedule(t *testing.T) {
 
 func TestEachStepContactsTwiceAsManySeeds(t *testing.T) {
 	for i, steps := range map[int]time.Duration{0: 0, 2: 0, 3: 1, 5: 1, 6: 2, 11: 2, 12: 3} {
-		if got := core.SeedDelay(i); got != steps*100*time.Millisecond {
+		if got := bootstrap.SeedDelay(i); got != steps*100*time.Millisecond {
 			t.Errorf("seed %d is contacted after %v, want %d steps", i, got, steps)
 		}
 	}

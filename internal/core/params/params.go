@@ -1,4 +1,6 @@
-package step
+// Package params has the numbers of the protocol: the settings with their
+// presets, and the constants that several packages need. It has no state.
+package params
 
 import "time"
 
@@ -164,32 +166,3 @@ func Fast() Params {
 	p.GossipInterval = 30 * time.Millisecond
 	return p
 }
-
-// MinTimeoutShare is ProbeTimeout divided by the shortest wait for a response.
-const MinTimeoutShare = 5
-
-// MaxDoublings is the number of times that controlTimeout doubles.
-const MaxDoublings = 3
-
-const (
-	// IsolationPeriods is the number of periods without any answer after which
-	// a node with live members is isolated. Probes and a roll call have asked.
-	IsolationPeriods = 5
-	// RefusedPeriods replaces it if the ports of all refuse connections.
-	RefusedPeriods = 2
-	// SolitudePeriods is the number of periods without any answer after which
-	// an isolated node declares all members failed, to its own users.
-	SolitudePeriods = 30
-	// BlockedFactor multiplies that time while the transport takes no packets.
-	BlockedFactor = 10
-)
-
-// FewPeers is the number of other members up to which relays cannot make up for
-// a lost ping. A node then keeps all of its periodic probes, with both pings.
-const FewPeers = 2
-
-// MaxExtraProbes is the maximum number of extra probes at the same time.
-const MaxExtraProbes = 64
-
-// MaxIndirect is the maximum of Params.IndirectProbes.
-const MaxIndirect = 16

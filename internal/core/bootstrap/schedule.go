@@ -1,11 +1,11 @@
-package core
+package bootstrap
 
 import (
 	"math/bits"
 	"math/rand/v2"
 	"time"
 
-	"github.com/swim-go/swim/wire"
+	"github.com/swim-go/swim/internal/core/params"
 )
 
 // If a cluster was cut for so long that its parts have forgotten each other,
@@ -44,19 +44,6 @@ const (
 	Connected                      // none of these
 )
 
-// Situation returns the situation of this node.
-func (m *Machine) Situation() Situation {
-	switch {
-	case m.table.Self().State() == wire.Left:
-		return Gone
-	case m.Len() <= 1:
-		return Alone
-	case m.Isolated():
-		return CutOff
-	}
-	return Connected
-}
-
 // SeedRound is the work of one round of a [SeedSchedule].
 type SeedRound uint8
 
@@ -89,7 +76,7 @@ type SeedSchedule struct {
 func NewSeedSchedule(interval time.Duration) SeedSchedule {
 	s := SeedSchedule{longest: interval, once: interval < 0, pause: MinSeedPause}
 	if s.once {
-		s.longest = LAN().SeedInterval
+		s.longest = params.LAN().SeedInterval
 	}
 	return s
 }

@@ -1,4 +1,4 @@
-// Package core is the Machine: the whole SWIM protocol as a pure state machine.
+// Package core is the SWIM protocol as a pure state machine, the [Machine].
 //
 // A Machine has no clock, socket, goroutine, lock or global randomness. Time,
 // packets and commands go in; packets and events come out. So the same code
@@ -6,7 +6,51 @@
 // the same seed and inputs give the same outputs on any machine. For that,
 // no decision may rest on the order of a map or on floating point.
 //
-// One goroutine at a time uses a Machine. Start reading at [Machine.Receive]
-// and [Machine.Tick]: they are the table of contents. The fields of [Machine]
-// name the owner of each state, and doubt.go has all that delays a verdict.
+// # Reading path
+//
+// These files are SWIM (Das, Gupta and Motivala, 2002) and Lifeguard (Dadgar,
+// Phillips and Currey, 2018). Read them in this order:
+//
+//	machine.go            the inputs: Receive and Tick
+//	probe.go              ping and ping-req          SWIM 3.1, 4.3
+//	ping.go               ack and nack               SWIM 3.1, Lifeguard IV-A
+//	relay.go              pinging for others         SWIM 3.1, Lifeguard IV-A
+//	suspicion.go          from suspect to failed     SWIM 4.2
+//	suspicion/timer.go    independent suspicions     Lifeguard IV-B
+//	suspicion/timeout.go  the shrinking timeout      Lifeguard IV-B
+//	update.go             which update overrides     SWIM 4.2
+//	refute/refutation.go  incarnations               SWIM 4.2
+//	gossip/gossip.go      piggybacking               SWIM 4.1
+//	send/ping.go          the buddy system           Lifeguard IV-C
+//	health/health.go      local health multiplier    Lifeguard IV-A
+//
+// Two policies of SWIM are layers that users can replace: package selector has
+// the round-robin order, and package disseminator the queue of updates.
+//
+// A member is a row of the table, and a [wire.Ref] is its index. An epoch tells
+// the processes of one member apart, and ranks above the incarnation. SWIM's
+// Confirm is the state Failed. To confirm means what it does in Lifeguard: a
+// further member, an accuser, suspects the same member independently.
+//
+// # Extensions
+//
+// Everything else answers faults that the papers leave out. machine.go passes
+// inputs to the extensions. The other files of the path call them only at the
+// occasions in extensions.go, whose names begin with "on". Skip those calls on
+// a first reading, and also the branches for [params.Rules], which are set only
+// in a cluster of memberlist.
+//
+// Each package below this one says in its comment what it is for, and
+// ARCHITECTURE.md has the list. A few extensions are files of this package,
+// because they change rows or probes:
+//
+//	verify.go        accusations from the other side of a partition
+//	crash.go         processes whose end package watch has seen
+//	transmission.go  pings that were not sent, or wait for a connection
+//	deferral.go      probes whose failure says nothing about the target
+//	isolation.go     giving up all members when none answers
+//	tombstone.go     keeping and forgetting members that have gone
+//	addresscheck.go  pings for members that check their own address
+//
+// deferral.md lists all that can delay the failure of a member.
 package core

@@ -130,3 +130,9 @@ func TargetEpoch(m *wire.Message) *uint64 { return &m.Digest }
 // StateDigest returns the digest of the sender's state in a [UserState] or a
 // [UserStateReply], or 0 if it has none.
 func StateDigest(m *wire.Message) *uint64 { return &m.Digest }
+
+// IsAddressCheck reports whether a message requests a ping to the address that
+// its sender announces.
+func IsAddressCheck(msg *wire.Message) bool {
+	return msg.Kind == PingReq && msg.Target == msg.Sender.Name
+}

@@ -8,11 +8,6 @@ import (
 	"github.com/swim-go/swim/internal/core/params"
 )
 
-// If a cluster was cut for so long that its parts have forgotten each other,
-// their member lists cannot reunite them. But each node still has its seeds.
-// This file has the rule for when to contact them. A node and the simulator
-// both follow it, and each does the look-ups and joins in its own way.
-
 const (
 	// MinSeedPause is the time after which a node without other members
 	// contacts the seeds again. It doubles up to Timing.SeedInterval: at a

@@ -48,14 +48,14 @@ func (h *Local) shrinkBudget(delay time.Duration) {
 	h.budget.size = max(h.budget.size/(1+int(delayWeight*delay/h.cfg.Period)), minBudget)
 }
 
-// Questions returns the number of extra questions that are left in this period.
-func (h *Local) Questions() int { return max(h.budget.size-h.budget.spent, 0) }
+// Budget returns the number of extra questions that are left in this period.
+func (h *Local) Budget() int { return max(h.budget.size-h.budget.spent, 0) }
 
-// NoteQuestion records an extra question.
-func (h *Local) NoteQuestion() { h.budget.spent++ }
+// NoteExtraProbe records an extra question.
+func (h *Local) NoteExtraProbe() { h.budget.spent++ }
 
-// NoteAnswered records the answer to an extra question that still waited for it.
-func (h *Local) NoteAnswered() {
+// NoteExtraAck records the answer to an extra question that still waited for it.
+func (h *Local) NoteExtraAck() {
 	if !h.Congested() {
 		h.budget.spent = max(h.budget.spent-1, 0)
 	}

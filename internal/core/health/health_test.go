@@ -139,20 +139,20 @@ func TestBudgetFollowsCongestion(t *testing.T) {
 	}
 	want := func(when string, questions int, overloaded bool) {
 		t.Helper()
-		if h.Questions() != questions || h.Overloaded() != overloaded {
-			t.Errorf("%s: %d questions, overloaded %v; want %d, %v", when, h.Questions(), h.Overloaded(), questions, overloaded)
+		if h.Budget() != questions || h.Overloaded() != overloaded {
+			t.Errorf("%s: %d questions, overloaded %v; want %d, %v", when, h.Budget(), h.Overloaded(), questions, overloaded)
 		}
 	}
-	h.NoteQuestion()
-	h.NoteQuestion()
-	h.NoteAnswered()
+	h.NoteExtraProbe()
+	h.NoteExtraProbe()
+	h.NoteExtraAck()
 	want("with one question open", 127, false)
 	pass(1)
 	h.NotePause(time.Minute)
 	want("after one pause", 128, false)
 	h.NotePause(s)
-	h.NoteQuestion()
-	h.NoteAnswered()
+	h.NoteExtraProbe()
+	h.NoteExtraAck()
 	want("after a second one, when answers cost too", 13, true)
 	h.NotePause(s)
 	pass(11)

@@ -14,11 +14,9 @@ const (
 	IsolationPeriods = 5
 	// RefusedPeriods replaces it if the ports of all refuse connections.
 	RefusedPeriods = 2
-	// SolitudePeriods is the number of periods without any answer after which
+	// AlonePeriods is the number of periods without any answer after which
 	// an isolated node declares all members failed, to its own users.
-	SolitudePeriods = 30
-	// BlockedFactor multiplies that time while the transport takes no packets.
-	BlockedFactor = 10
+	AlonePeriods = 30
 )
 
 // FewPeers is the number of other members up to which relays cannot make up for

@@ -1,0 +1,174 @@
+package partition
+
+import (
+	"time"
+
+	"github.com/swim-go/swim/internal/core/antientropy"
+	"github.com/swim-go/swim/internal/core/health"
+	"github.com/swim-go/swim/internal/core/member"
+	"github.com/swim-go/swim/internal/core/send"
+	"github.com/swim-go/swim/internal/core/step"
+	"github.com/swim-go/swim/internal/core/suspicion"
+	"github.com/swim-go/swim/internal/core/view"
+	"github.com/swim-go/swim/internal/protocol"
+	"github.com/swim-go/swim/wire"
+)
+
+// Contact means that another node answers this one. That its packets arrive
+// is not enough, and neither is the word of others that it lives.
+//
+// The rows say what the cluster believes. The users of this node may see a
+// worse, private state, which no other node is told: a member is suspect to
+// them if it has missed a roll call (rollcall.go), and failed if this node has
+// given up all (solitude.go) or doubts its return. Only an answer of the member
+// ends that. So Majority can count the members that the users see as alive.
+
+// Tracker tracks whether other members answer this node.
+type Tracker struct {
+	*step.Env
+	table       *member.Table
+	out         *step.Outbox
+	health      *health.Local
+	suspicions  *suspicion.Set
+	view        *view.View
+	send        *send.Sender
+	antiEntropy *antientropy.Syncer
+	sweep       *Sweep
+
+	recent     recent
+	prolonged  prolonged
+	hadContact bool
+	answerer   wire.Ref // the member that answered last
+	msg        evidence
+}
+
+// evidence is what the message in hand shows. It is empty during other inputs.
+type evidence struct {
+	answer bool // its sender hears this node
+	direct bool // its sender has turned to this process: it joins, or has a message for it
+}
+
+// NewTracker returns the part in its initial state.
+func NewTracker(
+	e *step.Env, t *member.Table, out *step.Outbox, h *health.Local, suspects *suspicion.Set,
+	v *view.View, sn *send.Sender, lists *antientropy.Syncer, calls *Sweep,
+) Tracker {
+	return Tracker{
+		Env: e, table: t, out: out, health: h, suspicions: suspects, view: v, send: sn, antiEntropy: lists, sweep: calls,
+		recent: recent{seqs: [2]uint32{e.Seq(), e.Seq()}},
+	}
+}
+
+// Begin starts another input.
+func (c *Tracker) Begin() { c.msg = evidence{} }
+
+// Alone reports whether this node has given up all members.
+func (c *Tracker) Alone() bool { return c.prolonged.alone }
+
+// LastContact returns the time of the last stream from a member, and the member
+// that answered last.
+func (c *Tracker) LastContact() (time.Duration, wire.Ref) { return c.recent.streamedAt, c.answerer }
+
+// NoteClosed records that a paused member has closed a stream.
+func (c *Tracker) NoteClosed() { c.recent.closedAt = c.Now() }
+
+// NotePeriod records the start of a period.
+func (c *Tracker) NotePeriod() { c.recent.advance(c.Env) }
+
+// isAnswer reports whether a message shows that its sender hears this node, and
+// did so lately: a paused process responds to old pings, and finds old streams.
+func (c *Tracker) isAnswer(from step.Path, msg *wire.Message) bool {
+	switch msg.Kind {
+	case protocol.Ack, protocol.Nack, protocol.Comparison, protocol.Receipt:
+		return !c.In.Unvetted && msg.Seq != c.recent.seqs[0] && c.UsedSince(c.recent.seqs[0], msg.Seq)
+	case protocol.SyncReply, protocol.Refusal:
+		return true // a request for a list comes just after another answer, or over a stream
+	}
+	return from.Stream && c.Now() >= c.recent.streamsAt // a stream needs both directions
+}
+
+// recent tells the requests of the last two to four periods from older ones.
+type recent struct {
+	seqs       [2]uint32 // the last numbers before those periods, and before the later half
+	turnAt     time.Duration
+	streamsAt  time.Duration // before, streams may have waited for this process
+	streamedAt time.Duration // of the last stream from a member
+	closedAt   time.Duration // of the last stream that a paused member has closed, perhaps as it woke
+}
+
+// recentPeriods is the length of such a half.
+const recentPeriods = 2
+
+func (r *recent) advance(e *step.Env) {
+	if e.Now() >= r.turnAt {
+		r.seqs, r.turnAt = [2]uint32{r.seqs[1], e.Seq()}, e.Now()+recentPeriods*e.ProbeInterval
+	}
+}
+
+// NotePause makes all that has waited for this process old, if the pause was long.
+// Suspects may have returned meanwhile, so they get another last call.
+func (c *Tracker) NotePause(pause time.Duration) {
+	if pause >= recentPeriods*c.ProbeInterval {
+		c.recent.seqs, c.recent.streamsAt = [2]uint32{c.NextSeq(), c.Seq()}, c.Now()+c.ProbeTimeout
+		c.suspicions.RepeatFinalProbes()
+	}
+	c.sweep.notePause(pause)
+}
+
+// NoteMessage records that a message has arrived from another node. It calls fail
+// for a member whose private verdict has to become that of its row.
+func (c *Tracker) NoteMessage(from step.Path, msg *wire.Message, fail func(wire.Ref)) {
+	sender := c.In.From
+	c.health.NoteMessage(sender, from.Stream)
+	c.table.SetRefuses(sender, false)
+	c.send.NoteMessage()
+	c.msg.direct = msg.Kind == protocol.Sync || msg.Kind == protocol.User
+	if c.msg.answer = c.isAnswer(from, msg); sender != wire.Self {
+		if c.noteContact(sender); from.Stream && c.msg.answer {
+			c.recent.streamedAt = c.Now()
+		}
+	} else if c.msg.answer && msg.Kind == protocol.Ack && c.antiEntropy.IsRestart(&msg.Sender) {
+		c.endIsolation() // otherwise the next process of a member would begin as failed
+	} else if ref, live := c.table.FindPeer(msg.Sender.Name); live && c.In.Replaced && c.prolonged.alone {
+		fail(ref) // its clock may be behind, and it waits for that verdict to take the name
+	}
+	if !c.hadContact && (c.msg.answer || c.msg.direct) {
+		c.noteFirstContact()
+	}
+	switch r := c.table.Row(sender); {
+	case r.LocalState() == 0 || c.prolonged.alone:
+	case r.LocalState() != wire.Failed:
+		if c.msg.answer && !c.sweep.has(sender) { // otherwise it may be older than the call
+			c.view.Show(sender, 0, protocol.Refuted)
+		}
+	case c.msg.answer && r.State() == wire.Alive, msg.Kind == protocol.SyncReply: // a suspect may fail twice, but a join needs its seed
+		c.view.Show(sender, 0, protocol.Refuted)
+	case msg.Kind == protocol.User: // users get no messages from a failed member
+		c.view.Show(sender, wire.Suspect, protocol.ProbeFailed)
+	}
+}
+
+// noteContact records that the message in hand is from a live member, or has
+// just made its sender one. Others are no contact: a rejected process answers
+// too, and so does one that has taken over the address of a member.
+func (c *Tracker) noteContact(ref wire.Ref) {
+	c.send.ResetAsked()
+	if c.msg.answer {
+		c.answerer = ref
+		c.endIsolation()
+	}
+}
+
+// noteFirstContact asks the members that this process has only heard of so far.
+// They may have sent to an earlier one at its address, and not hear this one.
+func (c *Tracker) noteFirstContact() {
+	c.hadContact = true
+	for ref := range c.table.Refs() {
+		if ref != c.In.From && !c.TrustedReturns && c.view.Suspect(ref) {
+			c.sweep.checkSoon(ref)
+		}
+	}
+}
+
+// HadContact reports whether another node has ever answered this process.
+func (c *Tracker) HadContact() bool { return c.hadContact }

@@ -1,0 +1,86 @@
+package send
+
+import (
+	"slices"
+
+	"github.com/swim-go/swim/wire"
+)
+
+// failureNotices has the verdicts that members may not have heard, although they have
+// returned. One that was paused briefly refutes the suspicion first, and one
+// that could not receive returns with any change. Then no member holds it for
+// failed any more. Programs drop leases and caches when they were declared
+// failed, so each ping repeats the verdict until one is answered, and one of
+// those members gets a ping in each period.
+type failureNotices []failureNotice
+
+type failureNotice struct {
+	ref         wire.Ref
+	incarnation uint32
+	seq         uint32 // of the last ping that had it
+}
+
+// maxNotices is the maximum number of those. More members return together after
+// a partition, and hear of it from many.
+const maxNotices = 64
+
+func (u failureNotices) find(ref wire.Ref) int {
+	return slices.IndexFunc(u, func(v failureNotice) bool { return v.ref == ref })
+}
+
+func (u *failureNotices) remove(ref wire.Ref) {
+	if i := u.find(ref); i >= 0 {
+		*u = slices.Delete(*u, i, i+1)
+	}
+}
+
+// QueueNotice notes that a member was failed here in an incarnation. urgent
+// tells it at once.
+func (sn *Sender) QueueNotice(ref wire.Ref, incarnation uint32, urgent bool) {
+	v := failureNotice{ref: ref, incarnation: incarnation}
+	if sn.notices.remove(ref); len(sn.notices) < maxNotices {
+		sn.notices = append(sn.notices, v)
+	}
+	if urgent {
+		sn.SendUpdate(ref, sn.noticeUpdate(v))
+	}
+}
+
+func (sn *Sender) noticeUpdate(v failureNotice) wire.Update {
+	u := wire.Update{Member: sn.table.Member(v.ref), From: sn.Cfg.Name}
+	u.State, u.Incarnation = wire.Failed, v.incarnation
+	return u
+}
+
+// SendNotice pings the member that has waited longest for its verdict.
+func (sn *Sender) SendNotice() {
+	if len(sn.notices) > 0 && !sn.health.Isolated() {
+		v := sn.notices[0]
+		sn.notices = append(slices.Delete(sn.notices, 0, 1), v)
+		if !sn.router.Avoids(v.ref) {
+			sn.NewPing(v.ref, sn.NextSeq(), sn.router.BlocksPackets(v.ref))
+		}
+	}
+}
+
+// addNotice adds the verdict that its target may not have heard to a ping.
+func (sn *Sender) addNotice(ping *wire.Message, ref wire.Ref) {
+	if i := sn.notices.find(ref); i >= 0 {
+		if sn.notices[i].seq = ping.Seq; !sn.out.AddUpdate(ping, sn.noticeUpdate(sn.notices[i])) {
+			sn.notices.remove(ref) // it never fits
+		}
+	}
+}
+
+// noteAck reports whether an ack shows that its sender has heard its verdict.
+func (u *failureNotices) noteAck(from wire.Ref, seq uint32) bool {
+	i := u.find(from)
+	told := i >= 0 && (*u)[i].seq == seq
+	if told {
+		u.remove(from)
+	}
+	return told
+}
+
+// AckNotice reports whether the ack in hand shows that a verdict was heard.
+func (sn *Sender) AckNotice(seq uint32) bool { return sn.notices.noteAck(sn.In.From, seq) }

@@ -1,0 +1,87 @@
+package suspicion
+
+import (
+	"slices"
+	"time"
+
+	"github.com/swim-go/swim/internal/core/params"
+	"github.com/swim-go/swim/internal/protocol"
+	"github.com/swim-go/swim/wire"
+)
+
+// finalProbes are the questions to a suspect before a verdict. Its silence counts
+// only beside a control: each last call leaves together with a request to a
+// relay, and the response to that shows that this node sends, hears and runs. So
+// one rule covers a node that is cut off, deaf, blocked, paused or lossy.
+//
+// The request is to ping the suspect. The control is the nack, which also shows
+// that the relay got no response either. It counts however late it comes,
+// because a relay may be far away or have longer timeouts. Where there can be
+// no such request, the relay gets a ping, and the control is the ack.
+type finalProbes struct {
+	count     int
+	at        time.Duration // of the latest one
+	from      uint32        // the request number of the first call, or of the last control
+	pingSeq   uint32        // the number of the latest ping to relays, or 0
+	responses int
+	missed    int // the number of calls since the last control
+}
+
+// maxMissed is the number of calls without a control after which a stream is one.
+const maxMissed = 6
+
+// ReceiveNack reports whether a nack is the control of a last call, and counts it.
+func (q *Set) ReceiveNack(msg *wire.Message) bool {
+	ref, _ := q.table.Find(msg.Target)
+	return q.countResponse(q.of(ref), msg.Seq)
+}
+
+// ReceiveAck is the same for an ack.
+func (q *Set) ReceiveAck(msg *wire.Message) bool {
+	i := slices.IndexFunc(q.heap, func(s *timer) bool { return s.final.pingSeq == msg.Seq })
+	return i >= 0 && msg.Seq != 0 && protocol.AckTarget(msg) == msg.Sender.Name && q.countResponse(q.heap[i], msg.Seq)
+}
+
+// countResponse counts one response for each request number since the first call.
+func (q *Set) countResponse(s *timer, seq uint32) bool {
+	if s == nil || s.final.count == 0 || !q.UsedSince(s.final.from, seq) || seq == s.final.from && s.final.responses > 0 {
+		return false
+	}
+	s.final.from, s.final.responses, s.final.missed = seq, s.final.responses+1, 0
+	q.schedule(s, q.endOf(s))
+	return true
+}
+
+// ExpectAck notes that a relay responds to a final probe with an ack.
+func (q *Set) ExpectAck(ref wire.Ref, seq uint32) { q.of(ref).final.pingSeq = seq }
+
+// StartFinalProbe records a final probe. It returns its request number, whether
+// it is the first, and the number of final probes since a relay last responded.
+// streamedAt is the time of the last stream from a member, and contact the
+// member that answered last.
+func (q *Set) StartFinalProbe(ref wire.Ref, streamedAt time.Duration, contact wire.Ref) (seq uint32, first bool, missed int) {
+	s := q.of(ref)
+	f := &s.final
+	// A firewall may pass only the streams that others open. They have to do then.
+	if f.missed >= maxMissed && streamedAt > f.at && contact != ref && !q.health.Lagging() {
+		f.responses++
+	}
+	seq, first, missed = q.NextSeq(), f.count == 0, f.missed
+	if first {
+		f.from = seq
+	}
+	f.count++
+	f.missed++
+	f.at = q.Now()
+	q.schedule(s, q.endOf(s))
+	return seq, first, missed
+}
+
+// RepeatFinalProbes gives the suspects another last call, after a pause of this process.
+func (q *Set) RepeatFinalProbes() {
+	for _, s := range q.heap {
+		if q.Now() < s.began+params.AlonePeriods*q.ProbeInterval { // the pauses may never end
+			s.final = finalProbes{}
+		}
+	}
+}

@@ -1,0 +1,96 @@
+package view
+
+import (
+	"github.com/swim-go/swim/internal/core/member"
+	"github.com/swim-go/swim/internal/core/step"
+	"github.com/swim-go/swim/wire"
+)
+
+// A dismissal is a note on a verdict: a user expects the member not to return,
+// so all users see it as left. Its row stays failed, and all rules for failed
+// members apply. A row that has left would be wrong for a member that is only
+// cut off: nodes believe a departure without a check, and do not search for a
+// member that has left.
+//
+// Nodes that know no dismissals list the member as failed. They are not told
+// that it has left, since they would pass that on to nodes that reach it. With
+// a Codec that drops the Cause, a dismissal stays at its node, and each
+// comparison with that node exchanges whole lists until the member is
+// forgotten.
+
+// forceLeave is the note for one incarnation of a member.
+type forceLeave struct {
+	by          string
+	epoch       uint64
+	incarnation uint32
+}
+
+// covers reports whether d applies to a member, now or when its suspicion ends.
+func (d forceLeave) covers(seen wire.Member) bool {
+	return seen.Epoch == d.epoch && seen.Incarnation == d.incarnation && (seen.State == wire.Suspect || seen.State == wire.Failed)
+}
+
+// ForceLeave keeps the first dismissal of a member's incarnation. by may refer
+// to a packet.
+func (v *View) ForceLeave(ref wire.Ref, by string, of *wire.Member, spread bool) {
+	d := forceLeave{by, of.Epoch, of.Incarnation}
+	if _, noted := v.forceLeaves[ref]; noted || !d.covers(v.table.View(ref)) {
+		return
+	}
+	if v.forceLeaves == nil {
+		v.forceLeaves = make(map[wire.Ref]forceLeave)
+	}
+	d.by = v.table.KeepName(d.by)
+	v.forceLeaves[ref] = d
+	v.reviewForceLeave(ref)
+	if spread {
+		v.SpreadForceLeave(ref)
+	}
+}
+
+// reviewForceLeave follows each change that the users see of a member. A sign of
+// life ends the dismissal, so that it cannot hide the next failure.
+func (v *View) reviewForceLeave(ref wire.Ref) {
+	d, noted := v.forceLeaves[ref]
+	if !noted {
+		return
+	}
+	switch seen := v.table.View(ref); {
+	case !d.covers(seen):
+		delete(v.forceLeaves, ref)
+	case seen.State == wire.Failed:
+		v.out.Event(step.Event{Kind: step.Dismissed, After: seen, By: d.by})
+	}
+}
+
+// ForcedBy returns the member that has dismissed a failed row, or "". Other
+// nodes are not told while the failure is private; see solitude.
+func (v *View) ForcedBy(ref wire.Ref) string {
+	if v.table.Row(ref).State() != wire.Failed {
+		return ""
+	}
+	return v.forceLeaves[ref].by
+}
+
+// SpreadForceLeave gossips the dismissal of a failed row, if it has one.
+func (v *View) SpreadForceLeave(ref wire.Ref) {
+	if v.ForcedBy(ref) != "" {
+		v.gossip.Forget(v.table.Name(ref)) // it would take the update for a duplicate of the verdict
+		u := v.table.Update(ref, v.Now())
+		u.From, u.Cause = v.ForcedBy(ref), wire.Dismissed
+		v.gossip.Disseminate(u)
+		v.gossip.Hurry()
+	}
+}
+
+// ForceLeaveDigest returns the digest of the dismissed rows, or 0 if there are
+// none. The hashes of rows leave dismissals out: otherwise each comparison with
+// the first release, which keeps none, would find a difference.
+func (v *View) ForceLeaveDigest() (sum uint64) {
+	for ref, d := range v.forceLeaves {
+		if v.ForcedBy(ref) != "" {
+			sum += member.Mix(member.Hash(v.table.Name(ref), 0) + member.Mix(d.epoch) + uint64(d.incarnation))
+		}
+	}
+	return sum
+}

@@ -9,6 +9,10 @@ import (
 	"github.com/swim-go/swim/wire"
 )
 
+// maxChecked is the part of maxRelays that address checks can use, which any
+// node may request.
+const maxChecked = maxRelays / 2
+
 // receiveAddressCheck sends a ping to the address that the sender announces. The
 // source of the request may be forged, and the address may be that of a third
 // party, so the ping is not longer than the request.
@@ -72,7 +76,3 @@ func (m *Machine) mayStreamTo(u *wire.Update) bool {
 	ref, known := m.table.Find(u.Name)
 	return known && m.table.Row(ref).SameIdentity(u) || m.admission.Admits(u)
 }
-
-// maxChecked is the part of maxRelays that address checks can use, which any
-// node may request.
-const maxChecked = maxRelays / 2

@@ -24,8 +24,8 @@ const (
 	connecting
 	// justConnected: it waited until a moment ago. The probe is extended too.
 	justConnected
-	// unwitnessed: it is an extra probe, and not even a relay responded. A node
-	// that is cut off would suspect dozens of members in each period.
+	// noRelayResponse: it is an extra probe, and not even a relay responded. A
+	// node that is cut off would suspect dozens of members in each period.
 	noRelayResponse
 )
 

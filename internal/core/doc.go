@@ -35,7 +35,7 @@
 // # Extensions
 //
 // Everything else answers faults that the papers leave out. machine.go passes
-// inputs to the extensions. The other files of the path call them only at the
+// inputs to the extensions. The other files of the path call them mostly at the
 // occasions in extensions.go, whose names begin with "on". Skip those calls on
 // a first reading, and also the branches for [params.Rules], which are set only
 // in a cluster of memberlist.

@@ -5,8 +5,9 @@ import (
 	"github.com/swim-go/swim/wire"
 )
 
-// Package partition decides when this node gives up its members. These functions
-// act on that, since only the Machine changes rows.
+// Package partition decides when this node gives up its members. These
+// functions act on that, since only the Machine changes the gossiped state of
+// other members.
 
 // adoptLocalFailure sets the row of a locally failed member to failed, since the
 // member was silent for long and does not respond now either. That is not

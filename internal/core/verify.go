@@ -6,7 +6,7 @@ import (
 	"github.com/swim-go/swim/wire"
 )
 
-// In SWIM, a node believes each newer update. But an update may come from the
+// In SWIM, a node applies each newer update. But an update may come from the
 // other side of a partition, where all members of this side are accused. So
 // these three kinds take effect only if the member does not refute them.
 

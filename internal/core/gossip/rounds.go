@@ -30,7 +30,7 @@ const (
 	// maxNews is the maximum number of updates in that time that are news.
 	// More are a storm.
 	maxNews = 8
-	// maxEnds is the same for hurry. Their rounds are about as many as the
+	// maxEnds is the same for Hurry. Their rounds are about as many as the
 	// window has anyway.
 	maxEnds = 2
 )
@@ -81,6 +81,7 @@ func (g *Gossip) window() time.Duration { return newsWindow * g.GossipInterval }
 // make a congestion worse.
 func (g *Gossip) steady() bool { return g.SteadyGossip || g.health.Congested() }
 
+// Deadline returns the time of the next round, or step.NoDeadline.
 func (g *Gossip) Deadline() time.Duration { return g.next }
 
 // Tick sends the waiting updates to a few members. It stops when there are

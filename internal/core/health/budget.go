@@ -2,29 +2,30 @@ package health
 
 import "time"
 
-// budget limits the extra questions of a node: calls, scouts, and the probes
-// besides that of each period. Silence and pauses cause them, and an overload
-// causes silence and pauses. So without a limit, an overloaded cluster would
-// keep itself overloaded with questions that all get an answer, only late.
+// budget limits the extra probes of a node: the checks of a sweep, follow-up
+// probes, and all other probes besides that of each period. Silence and pauses
+// cause them, and an overload causes silence and pauses. So without a limit, an
+// overloaded cluster would keep itself overloaded with probes that all get an
+// answer, only late.
 //
-// Each sign of late responses divides the budget, the more the later they are. It
-// grows again with the time after the congestion, and not with answers: a node
-// that is cut off gets none. An answered question then costs nothing, so a
-// healthy node is limited only in its questions to silent members.
+// Each sign of late responses divides the budget, the more the later they are.
+// It grows again with the time after the congestion, and not with answers: a
+// node that is cut off gets none. An answered probe then costs nothing, so a
+// healthy node is limited only in its probes of silent members.
 type budget struct {
 	size, spent int
 	since       time.Duration // the start of the period in which they were spent
 }
 
 const (
-	// maxBudget has room for a roll call, and for a probe of each member in it.
+	// maxBudget has room for a sweep, and for a probe of each member in it.
 	maxBudget = 128
 	// minBudget lets a cluster that is always overloaded find failures, too.
 	minBudget = 3
 	// overloadBudget is the size below which a node counts as overloaded.
 	overloadBudget = maxBudget / 4
 	// delayWeight makes one sign with a delay of a period an overload. By the
-	// time of three halvings, a storm has sent its roll calls.
+	// time of three halvings, a storm has sent its sweeps.
 	delayWeight = 8
 	// budgetGain is the growth in each period. An overload outlasts its
 	// congestion by up to ten periods, as that of other nodes may.
@@ -48,13 +49,13 @@ func (h *Local) shrinkBudget(delay time.Duration) {
 	h.budget.size = max(h.budget.size/(1+int(delayWeight*delay/h.cfg.Period)), minBudget)
 }
 
-// Budget returns the number of extra questions that are left in this period.
+// Budget returns the number of extra probes that are left in this period.
 func (h *Local) Budget() int { return max(h.budget.size-h.budget.spent, 0) }
 
-// NoteExtraProbe records an extra question.
+// NoteExtraProbe charges an extra probe to the budget.
 func (h *Local) NoteExtraProbe() { h.budget.spent++ }
 
-// NoteExtraAck records the answer to an extra question that still waited for it.
+// NoteExtraAck records the answer to an extra probe that still waited for it.
 func (h *Local) NoteExtraAck() {
 	if !h.Congested() {
 		h.budget.spent = max(h.budget.spent-1, 0)

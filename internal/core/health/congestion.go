@@ -9,23 +9,25 @@ import (
 // congestion keeps an overloaded cluster from making its overload worse.
 //
 // If a thousand nodes share a few processors, responses come late. That looks
-// like an outage, so each node would probe dozens of members in each period,
-// and send a last call to each of a hundred suspects. Responses then come later
-// still, healthy members are declared failed, and the load never falls again.
+// like a correlated failure, so each node would probe dozens of members in each
+// period, and send a final probe to each of a hundred suspects. Responses then
+// come later still, healthy members are declared failed, and the load never
+// falls again.
 //
 // But failed members do not respond late, and do not keep this process from
 // running. After either sign, the node saves all that can wait:
 //
-//   - It asks fewer questions (see budget), and waits longer for responses.
+//   - It sends fewer extra probes (see budget), and waits longer for responses.
 //   - It gossips once in each interval, even if packets are full.
-//   - If it has many suspects, they wait for their last calls.
+//   - If it has many suspects, they wait for their final probes.
 type congestion struct {
 	until time.Duration
 	delay time.Duration // of the sign that lasts until then
 	// seqs has the last request number before this period, and the one before
 	// the previous period.
 	seqs [2]uint32
-	// late is the last member that responded late, and lateAt the time of that.
+	// late is the last member that responded late, or wire.Self, and lateAt the
+	// time of that.
 	late   wire.Ref
 	lateAt time.Duration
 }

@@ -33,7 +33,7 @@ type Local struct {
 	from     wire.Ref // its sender, or wire.Self if that was no live member
 	answered wait     // since the last one that showed that this node is heard
 
-	resumed time.Duration // end of the last pause
+	resumed time.Duration // end of the last pause, or 0
 	stuck   time.Duration // see StuckSince
 
 	mute, isolated bool

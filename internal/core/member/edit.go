@@ -8,8 +8,7 @@ import (
 	"github.com/swim-go/swim/wire"
 )
 
-// Editor is a table with the right to add, change and remove other members. Only
-// the Machine has it. All other parts get the table in it.
+// Editor is a Table with the right to add, change and remove other members.
 type Editor struct{ Table }
 
 // New returns a table with the local member alone. secret keys the hashes
@@ -22,7 +21,7 @@ func New(self Identity, secret uint64, intern func(Identity) *Identity) Editor {
 	return t
 }
 
-// FindSender is find for the sender of a message.
+// FindSender is Find for the sender of a message.
 func (t *Editor) FindSender(name string) (ref wire.Ref, ok bool) {
 	t.sender, ok = t.Find(name)
 	return t.sender, ok
@@ -53,10 +52,11 @@ func (t *Editor) Reserve(n int) {
 }
 
 // Set makes the row of another member equal to an update, which may refer to a
-// packet. at is the time of the change. Only Machine.setState calls it.
-func (t *Editor) Set(ref wire.Ref, u *wire.Update, private wire.State, at time.Duration) {
+// packet. at is the time of the change. local is its new local state, or 0.
+// Only core.Machine.setState calls it.
+func (t *Editor) Set(ref wire.Ref, u *wire.Update, local wire.State, at time.Duration) {
 	r := &t.rows[ref]
-	isUnseen := private == wire.Failed && (r.state == 0 || r.flags.has(unseen))
+	isUnseen := local == wire.Failed && (r.state == 0 || r.flags.has(unseen))
 	t.SetLocalState(ref, 0)
 	sameProcess := r.identity.Epoch == u.Epoch
 	t.sum -= r.digest()
@@ -88,12 +88,13 @@ func (t *Editor) Set(ref wire.Ref, u *wire.Update, private wire.State, at time.D
 	r.incarnation, r.state = u.Incarnation, u.State
 	t.present, t.peak = t.present+r.present(), max(t.peak, t.Peers())
 	t.sum += r.digest()
-	t.SetLocalState(ref, private)
+	t.SetLocalState(ref, local)
 	r.flags.set(unseen, isUnseen)
 	t.SetChangedAt(ref, at)
 	t.version++
 }
 
+// Remove frees the row of a member, which must have failed or left.
 func (t *Editor) Remove(ref wire.Ref) {
 	delete(t.changed, ref)
 	t.names.remove(ref, t.rows)

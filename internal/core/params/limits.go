@@ -5,12 +5,13 @@ import "time"
 // MinTimeoutShare is ProbeTimeout divided by the shortest wait for a response.
 const MinTimeoutShare = 5
 
-// MaxDoublings is the number of times that controlTimeout doubles.
+// MaxDoublings is the number of times that the retry timeout of a final probe
+// or of a join doubles.
 const MaxDoublings = 3
 
 const (
 	// IsolationPeriods is the number of periods without any answer after which
-	// a node with live members is isolated. Probes and a roll call have asked.
+	// a node with live members is isolated. Probes and a sweep have asked.
 	IsolationPeriods = 5
 	// RefusedPeriods replaces it if the ports of all refuse connections.
 	RefusedPeriods = 2
@@ -44,9 +45,9 @@ const MaxAckPayloadBytes = 256
 // MaxPings is the maximum number of pings for the user at the same time.
 const MaxPings = 16
 
-// MaxUnconfirmed is the maximum number of messages to one member that wait for a
-// confirmation. Further calls of Send wait until one of them has ended, so that a
-// member that does not respond fills no queue that others need.
+// MaxUnconfirmed is the maximum number of messages to one member that wait for
+// a confirmation. Further calls of Node.Send wait until one of them has ended,
+// so that a member that does not respond fills no queue that others need.
 const MaxUnconfirmed = 64
 
 // SendTimeout is the time after which a message of the user fails.

@@ -26,11 +26,11 @@ type Timing struct {
 	// times.
 	RetransmitMult int
 	// SuspicionMult scales the minimum suspicion timeout; see
-	// Machine.refutationTime.
+	// suspicion/timeout.go.
 	SuspicionMult int
 	// ReturnDelay is the time for which a member that was declared failed twice
-	// within a short time must be healthy before it refutes the second verdict.
-	// It doubles with each further verdict. 0 refutes all of them at once.
+	// within a short time must be healthy before it refutes the second failure.
+	// It doubles with each further failure. 0 refutes all of them at once.
 	ReturnDelay time.Duration
 	// ReconnectInterval is the time between two attempts to reach a failed
 	// member, so that the halves of a partition merge again. 0 turns that off.
@@ -60,8 +60,8 @@ type Params struct {
 
 	FailureTiming
 	Rules
-	// HealthMax is Lifeguard's S: the maximum factor by which a node that
-	// seems slow extends its own probe interval and timeout. 0 turns that off.
+	// HealthMax is Lifeguard's S: a node that seems slow extends its own probe
+	// interval and timeout by a factor of up to S+1. 0 turns that off.
 	HealthMax int
 }
 
@@ -90,11 +90,11 @@ type Rules struct {
 	// remembers them beyond ForgetAfter. So a Machine that is alone forgets its
 	// members after that time, too.
 	NoReconnects bool
-	// NoReminders does not repeat the packet that tells a later process with the
-	// local name of the conflict; see namesake.go.
+	// NoReminders does not repeat the packet that tells a later process with
+	// the local name of the conflict; see refute/reminder.go.
 	NoReminders bool
 	// FewPackets is for a transport in which a packet to a silent member delays
-	// the other packets; see sparing.go.
+	// the other packets; see route/headofline.go.
 	FewPackets bool
 }
 
@@ -106,17 +106,19 @@ type FailureTiming struct {
 	// as in SWIM.
 	SuspicionMaxMult int
 	// Confirmations is Lifeguard's K: the number of further accusers that
-	// shrink the suspicion timeout to its minimum. Unless it is 0, a verdict
-	// with one accuser needs more controls; see isControlled.
+	// shrink the suspicion timeout to its minimum. Unless it is 0, a failure
+	// with one accuser needs more responses from relays; see relaysResponded in
+	// package suspicion.
 	Confirmations int
-	// LeastSuspicion is a minimum of the suspicion timeout for clusters of up to
-	// ten members. It grows with the logarithm of the size. Members of another
-	// protocol need it that believe the first report of a failure. 0 is none.
+	// LeastSuspicion is a minimum of the suspicion timeout for clusters of up
+	// to ten members. It grows with the logarithm of the size. Members of
+	// another protocol need it that accept the first report of a failure. 0 is
+	// none.
 	LeastSuspicion time.Duration
 	// LoneTime is the time without packets after which the others count as
 	// failed for the users of this node, if their ports refuse connections or
-	// there are at most two. Members of another protocol need it. 0 means the times
-	// in doubt.go.
+	// there are at most two. Members of another protocol need it. 0 means the
+	// times in partition/deferral.go.
 	LoneTime time.Duration
 }
 

@@ -19,7 +19,7 @@ import (
 // respond. Relay requests and gossip go first to the member that this node
 // heard last, and last to suspects.
 //
-// A node that is cut off sees the same; see unwitnessed in doubt.go.
+// A node that is cut off sees the same; see noRelayResponse in package core.
 type correlatedFailure struct {
 	until time.Duration
 	// refused reports that a port began to refuse connections in this period.
@@ -27,8 +27,8 @@ type correlatedFailure struct {
 }
 
 const (
-	// correlatedPeriods is the number of periods after which an outage is over if
-	// there is no other sign of it.
+	// correlatedPeriods is the number of periods after which a correlated
+	// failure is over if there is no other sign of it.
 	correlatedPeriods = 2
 	// correlatedProbes is the number of members that get an extra probe in each period.
 	correlatedProbes = 32
@@ -42,16 +42,17 @@ func (rt *Router) manyMayHaveFailed() bool {
 // NoteClosedPort records that a port has begun to refuse connections.
 func (rt *Router) NoteClosedPort() { rt.correlated.refused = true }
 
-// Stop forgets all signs of an outage.
+// Stop forgets all signs of a correlated failure.
 func (rt *Router) Stop() { rt.correlated = correlatedFailure{} }
 
-// NoteSilence notes a failed probe with silent relays as a sign of an outage.
+// NoteSilence notes a failed probe with silent relays as a sign of a correlated
+// failure.
 func (rt *Router) NoteSilence(asked, missed, unsent int) {
 	if missed > 0 && (missed == asked || rt.Now() < rt.correlated.until && 2*missed >= asked) {
 		lasts := correlatedPeriods * rt.ProbeInterval
 		// Failed probes slow this node down. If packets could not be sent, the
 		// hosts are gone, and it needs the time. If they may just be lost, a
-		// longer outage would raise many more false suspicions.
+		// longer time would raise many more false suspicions.
 		if unsent > 0 {
 			lasts = rt.health.Patience(lasts)
 		}
@@ -59,9 +60,9 @@ func (rt *Router) NoteSilence(asked, missed, unsent int) {
 	}
 }
 
-// ExtraTargets returns many members to probe during an outage. An isolated node
-// also gets some, but fewer: one that responds is enough to end the isolation. Once it is
-// alone, its periodic probes have to do.
+// ExtraTargets returns many members to probe during a correlated failure. An
+// isolated node also gets some, but fewer: one that responds is enough to end
+// the isolation. Once it is alone, its periodic probes have to do.
 func (rt *Router) ExtraTargets(alone bool, except wire.Ref) []wire.Ref {
 	count, refused := correlatedProbes, rt.correlated.refused
 	rt.correlated.refused = false
@@ -81,9 +82,9 @@ func (rt *Router) ExtraTargets(alone bool, except wire.Ref) []wire.Ref {
 	return slices.Clone(rt.pickResponsive(count, wire.ForGossip, except))
 }
 
-// AllowedProbes returns the part of the extra probes for an outage that is sent
-// in this period. refused reports that a port has begun to refuse connections,
-// which that of a slow member does not.
+// AllowedProbes returns the part of the extra probes for a correlated failure
+// that is sent in this period. refused reports that a port has begun to refuse
+// connections, which that of a slow member does not.
 func (rt *Router) AllowedProbes(wanted int, refused bool) int {
 	switch {
 	case rt.health.Mute(): // they would only wait here

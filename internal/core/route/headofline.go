@@ -8,12 +8,12 @@ import (
 // packet to a vanished host, and send nothing else meanwhile. Repeating a ping
 // then makes this node silent too. So under the rule FewPackets:
 //
-//   - A silent member gets the probes that its suspicion needs, and one last
-//     call before a verdict. It gets no gossip, and is no relay. If it lives,
-//     the acks to its own pings tell it of the suspicion as well.
+//   - A silent member gets the probes that its suspicion needs, and one final
+//     probe before it is declared failed. It gets no gossip, and is no relay.
+//     If it lives, the acks to its own pings tell it of the suspicion as well.
 //   - While there are suspects, gossip goes in pings. Further members may have
 //     vanished, and each is silent after one packet.
-//   - Silence causes no roll call and no extra probes.
+//   - Silence causes no sweep and no extra probes.
 
 // Avoids reports whether a member is silent under the rule FewPackets.
 func (rt *Router) Avoids(ref wire.Ref) bool {

@@ -9,8 +9,8 @@ type preferredRelays struct {
 	// of has a relay that has reached a member, or the one that the member names
 	// in its last refutation. It stays until the member responds to a direct ping.
 	of map[wire.Ref]wire.Ref
-	// last is the last relay that has reached any member. The witness in a
-	// refutation may be beyond the cut itself.
+	// last is the last relay that has reached any member, or wire.Self. The
+	// relay named in a refutation may be beyond the cut itself.
 	last wire.Ref
 }
 
@@ -29,12 +29,12 @@ func (rt *Router) NoteRelay(to wire.Ref) {
 	rt.preferred.last = rt.In.From
 }
 
-// PickRelays returns up to n members to reach another one through, the witnesses
-// first. The result is valid until the next call of pick.
+// PickRelays returns up to n members to reach another one through, the
+// preferred relays first. The result is valid until the next pick.
 func (rt *Router) PickRelays(n int, to wire.Ref) []wire.Ref {
 	relays := rt.pickHeard(n, wire.ForRelay, to)
-	if bridge := rt.preferred.last; rt.table.Row(bridge).SeenAlive() {
-		rt.Prefer(relays, bridge, to)
+	if last := rt.preferred.last; rt.table.Row(last).SeenAlive() {
+		rt.Prefer(relays, last, to)
 	}
 	rt.Prefer(relays, rt.preferred.of[to], to)
 	return relays

@@ -9,30 +9,31 @@ import (
 )
 
 // deferral is a reason not to declare a suspect failed yet. After each, the
-// suspect gets a last call: it is told again, and a relay pings it.
+// suspect gets a final probe: it is told again, and a relay pings it.
 type deferral uint8
 
 const (
 	noDeferral deferral = iota
-	// Congested: two members have responded a period late, or this process was
-	// paused, and many members are suspect. The last call waits for heldUntil,
-	// and a random part of refutationTime.
+	// congested: two members have responded a period late, or this process was
+	// paused, and many members are suspect. The final probe waits for
+	// heldUntil, and a random part of refutationTime.
 	congested
-	// Paused: the host of the suspect has accepted a stream, and no accuser
-	// had found that before. The suspicion then lasts PauseGrace.
+	// paused: the host of the suspect has accepted a stream, and no accuser had
+	// found that before. The suspicion then lasts PauseGrace.
 	paused
-	// NotAsked: this node has yet to open such a stream. It delays nothing.
+	// hostNotAsked: this node has yet to open such a stream. It delays nothing.
 	hostNotAsked
-	// NotCalled: the suspect has had no last call. That is due ProbeTimeout
-	// before the end, so it delays the verdict only if it is late.
+	// noFinalProbe: the suspect has had no final probe. That is due
+	// ProbeTimeout before the end, so it delays the failure only if it is late.
 	noFinalProbe
-	// Uncontrolled: too few last calls have had a control; see lastcall.go. That
-	// ends when members respond, or when this node gives up all of them; see 7.
+	// noRelayResponse: relays have responded to too few final probes; see
+	// finalprobe.go. That ends when members respond, or when this node gives up
+	// all of them; see partition/deferral.go.
 	noRelayResponse
 )
 
-// deferralOf returns the first reason against a verdict, when the next
-// step of a suspicion is due.
+// deferralOf returns the first reason against a failure declaration, when the
+// next step of a suspicion is due.
 func (q *Set) deferralOf(s *timer) deferral {
 	switch {
 	case q.Now() < q.heldUntil(s):
@@ -49,13 +50,15 @@ func (q *Set) deferralOf(s *timer) deferral {
 	return noDeferral
 }
 
-// loneResponses is the number of controls that replace a second accuser. There
-// may never be one: other members need not know or admit the suspect.
+// loneResponses is the number of responses from relays that replace a second
+// accuser. There may never be one: other members need not know or admit the
+// suspect.
 const loneResponses = 3
 
-// relaysResponded reports whether the silence of a suspect counts. One accuser is
-// weak evidence: a node that loses most of its packets gets neither acks nor
-// refutations. A suspect that admits that it is not reached needs no control.
+// relaysResponded reports whether the silence of a suspect counts. One accuser
+// is weak evidence: a node that loses most of its packets gets neither acks nor
+// refutations. A suspect that admits that it is not reached needs no relay's
+// response.
 func (q *Set) relaysResponded(s *timer) bool {
 	if s.needed == 0 || s.named() >= 2 {
 		return s.admitted || s.final.responses > 0
@@ -64,7 +67,7 @@ func (q *Set) relaysResponded(s *timer) bool {
 }
 
 const (
-	// manySuspects is the number of suspects from which on manyAccused is true,
+	// manySuspects is the number of suspects from which on ManyAccused is true,
 	// and a congestion holds them.
 	manySuspects = 4
 	// It holds a suspicion at most until that is heldPeriods and heldDelays
@@ -72,8 +75,8 @@ const (
 	// in a cluster that is always overloaded, too.
 	heldPeriods = 10
 	heldDelays  = 25
-	// From crowdSuspects on, an overload holds them until none has refuted late
-	// for heldPeriods, and at most crowdPeriods. Failed members do not refute.
+	// From massSuspects on, an overload holds them until none has refuted late
+	// for heldPeriods, and at most massPeriods. Failed members do not refute.
 	massSuspects = 16
 	massPeriods  = 60
 )
@@ -92,22 +95,22 @@ func (q *Set) heldUntil(s *timer) time.Duration {
 	return max(until, min(max(s.began, q.refutedLate)+heldPeriods*q.ProbeInterval, s.began+massPeriods*q.ProbeInterval))
 }
 
-// inMass reports whether a suspect is or was in a rush, or one of many in an
-// overload.
+// inMass reports whether a suspect is or was in a join storm, or one of many in
+// an overload.
 func (q *Set) inMass(s *timer) bool {
 	return s.inMass || q.Now() < q.joinStorm.until || q.Len() >= massSuspects && q.health.Overloaded()
 }
 
-// retryTimeout returns the time from a last call to the next one, unless it
-// gets its control. It grows, so that a node that is cut off sends few calls.
+// retryTimeout returns the time from a final probe to the next one, unless a
+// relay responds. It grows, so that a node that is cut off sends few probes.
 func (q *Set) retryTimeout(s *timer) time.Duration {
 	return 2 * q.ProbeTimeout << min(s.final.missed/3, params.MaxDoublings)
 }
 
-// Downgrades reports whether the verdict of another node about a live member
-// only counts as a suspicion here, and confirms none. After a partition, each half
-// lists the other one as failed. And the accuser of a paused member may not
-// have reached its host.
+// Downgrades reports whether the failure declaration of another node about a
+// live member only counts as a suspicion here, and confirms none. After a
+// partition, each half lists the other one as failed. And the accuser of a
+// paused member may not have reached its host.
 func (q *Set) Downgrades(ref wire.Ref, u *wire.Update, fromList bool) bool {
 	s := q.of(ref)
 	paused := s != nil && s.cause == wire.Paused && u.Cause < wire.Paused && q.Now() < s.began+q.PauseGrace
@@ -115,9 +118,10 @@ func (q *Set) Downgrades(ref wire.Ref, u *wire.Update, fromList bool) bool {
 }
 
 // HadTimeToRefute reports whether the member of an update has been suspect here
-// for the minimum timeout. Until then a dismissal is as doubtful as a verdict in
-// a member list: it may be as old. Afterwards it has to count, since relays that
-// list the member as failed respond with it, and confirm no suspicion.
+// for the minimum timeout. Until then a force-leave is as unreliable as a
+// failure in a member list: it may be as old. Afterwards it has to count, since
+// relays that list the member as failed respond with it, and confirm no
+// suspicion.
 func (q *Set) HadTimeToRefute(u *wire.Update) bool {
 	ref, ok := q.table.FindPeer(u.Name)
 	if !ok || !q.table.Is(ref, u.Name, u.Epoch) || q.table.Row(ref).Incarnation() != u.Incarnation {
@@ -136,10 +140,10 @@ const checkShare, checkTrips = 25, 4
 const uncheckedSuspects = 32
 
 // CheckTime returns the time for which an accusation waits for the answer to a
-// ping: it may come from the other side of a cut, where each member of this side
-// is accused. One from a member list, and a verdict without a suspicion before
-// it, most likely do, and wait for a whole probe. The proof of a watch does not
-// wait: it has the cause Ended, and no age.
+// ping: it may come from the other side of a cut, where each member of this
+// side is accused. One from a member list, and a failure without a suspicion
+// before it, most likely do, and wait for a whole probe. The proof of a watch
+// does not wait: it has the cause Ended, and no age.
 func (h *Unverified) CheckTime(ref wire.Ref, u *wire.Update, fromList bool) (wait time.Duration, probe bool) {
 	r, s, checked := h.table.Row(ref), h.suspicions.of(ref), false
 	switch u.State {

@@ -9,28 +9,30 @@ import (
 	"github.com/swim-go/swim/wire"
 )
 
-// finalProbes are the questions to a suspect before a verdict. Its silence counts
-// only beside a control: each last call leaves together with a request to a
-// relay, and the response to that shows that this node sends, hears and runs. So
-// one rule covers a node that is cut off, deaf, blocked, paused or lossy.
+// finalProbes are the pings to a suspect before it is declared failed. Its
+// silence counts only if a relay responds: each final probe leaves together
+// with a request to a relay, and the response to that shows that this node
+// sends, hears and runs. So one rule covers a node that is cut off, deaf,
+// blocked, paused or lossy.
 //
-// The request is to ping the suspect. The control is the nack, which also shows
-// that the relay got no response either. It counts however late it comes,
+// The request is to ping the suspect. The response is the nack, which also
+// shows that the relay got no response either. It counts however late it comes,
 // because a relay may be far away or have longer timeouts. Where there can be
-// no such request, the relay gets a ping, and the control is the ack.
+// no such request, the relay gets a ping, and the response is the ack.
 type finalProbes struct {
 	count     int
 	at        time.Duration // of the latest one
-	from      uint32        // the request number of the first call, or of the last control
+	from      uint32        // the request number of the first probe or last response
 	pingSeq   uint32        // the number of the latest ping to relays, or 0
 	responses int
-	missed    int // the number of calls since the last control
+	missed    int // the number of probes since the last response
 }
 
-// maxMissed is the number of calls without a control after which a stream is one.
+// maxMissed is the number of final probes without a relay's response after
+// which a stream from a member counts as a response.
 const maxMissed = 6
 
-// ReceiveNack reports whether a nack is the control of a last call, and counts it.
+// ReceiveNack reports whether a nack responds to a final probe, and counts it.
 func (q *Set) ReceiveNack(msg *wire.Message) bool {
 	ref, _ := q.table.Find(msg.Target)
 	return q.countResponse(q.of(ref), msg.Seq)
@@ -42,7 +44,8 @@ func (q *Set) ReceiveAck(msg *wire.Message) bool {
 	return i >= 0 && msg.Seq != 0 && protocol.AckTarget(msg) == msg.Sender.Name && q.countResponse(q.heap[i], msg.Seq)
 }
 
-// countResponse counts one response for each request number since the first call.
+// countResponse counts one response for each request number since the first
+// final probe.
 func (q *Set) countResponse(s *timer, seq uint32) bool {
 	if s == nil || s.final.count == 0 || !q.UsedSince(s.final.from, seq) || seq == s.final.from && s.final.responses > 0 {
 		return false
@@ -77,7 +80,8 @@ func (q *Set) StartFinalProbe(ref wire.Ref, streamedAt time.Duration, contact wi
 	return seq, first, missed
 }
 
-// RepeatFinalProbes gives the suspects another last call, after a pause of this process.
+// RepeatFinalProbes gives the suspects another final probe, after a pause of
+// this process.
 func (q *Set) RepeatFinalProbes() {
 	for _, s := range q.heap {
 		if q.Now() < s.began+params.AlonePeriods*q.ProbeInterval { // the pauses may never end

@@ -14,7 +14,8 @@ type joinStorm struct {
 	until time.Duration
 }
 
-// More than rushJoins in rushPeriods are a rush, which lasts as long again.
+// More than stormJoins in stormPeriods are a join storm, which lasts as long
+// again.
 const stormJoins, stormPeriods = 128, 10
 
 // NoteJoin counts a new member.
@@ -24,16 +25,16 @@ func (q *Set) NoteJoin() {
 	}
 }
 
-// hold puts off the last call of a suspect until the end of a congestion.
+// hold puts off the final probe of a suspect until the end of a congestion.
 func (q *Set) hold(s *timer) {
 	s.final, s.asked, s.inMass = finalProbes{}, true, q.inMass(s)
 	q.schedule(s, q.heldUntil(s)+q.ProbeTimeout+q.Jitter(q.refutationTime()))
 }
 
 // ManyAccused reports whether many members are suspect together, or were until
-// their verdicts. The bytes of each node then grow with their number, so it
-// saves those that a single failure can afford: quick rounds, gossip to
-// suspects, and last calls by several accusers.
+// they were declared failed. The bytes of each node then grow with their
+// number, so it saves those that a single failure can afford: quick rounds,
+// gossip to suspects, and final probes by several accusers.
 func (q *Set) ManyAccused() bool { return q.Now() < q.manyUntil }
 
 // manySilent reports whether there are manySuspects that are not just paused.

@@ -10,7 +10,8 @@ import (
 // streams, while that of an ended one refuses them, and a vanished host is
 // silent. So an accuser whose ping over a stream was accepted, and neither
 // answered nor closed, gives the suspect PauseGrace to refute. It gossips that
-// as the Cause of the suspicion, since the first verdict of any node counts.
+// as the Cause of the suspicion, since the first failure declaration of any
+// node counts.
 //
 // A proxy may accept for a process that has ended. Most then close the stream,
 // some only after retries: that ends the grace. If one holds it, the watchers
@@ -22,8 +23,8 @@ func (q *Set) SeeksCause(ref wire.Ref) bool {
 }
 
 // asksHost reports whether this node, as an accuser, has yet to try a stream
-// before that of its last call. One lost packet must not make a paused process
-// look vanished, and the others have to hear of the cause in time. Most
+// before that of its final probe. One lost packet must not make a paused
+// process look vanished, and the others have to hear of the cause in time. Most
 // suspicions are refuted before, and cost no stream.
 func (q *Set) asksHost(s *timer) bool {
 	return !s.asked && s.final.count == 0 && s.grace == 0 && q.SeeksCause(s.ref)
@@ -40,7 +41,7 @@ func (q *Set) raiseCause(s *timer, cause wire.Cause) bool {
 		return false
 	}
 	if cause == wire.Paused && s.began+q.PauseGrace > s.deadline {
-		s.final = finalProbes{} // the new end needs a last call of its own
+		s.final = finalProbes{} // the new end needs a final probe of its own
 	}
 	q.schedule(s, q.endOf(s))
 	return true

@@ -24,17 +24,18 @@ type Set struct {
 	// refutedLate is the last time that a suspect refuted after the minimum
 	// timeout.
 	refutedLate time.Duration
-	manyUntil   time.Duration // see manyAccused
+	manyUntil   time.Duration // see ManyAccused
 	joinStorm   joinStorm
 }
 
-// NewSet returns the part in its initial state.
+// NewSet returns a Set without suspects.
 func NewSet(e *step.Env, t *member.Table, h *health.Local) Set {
 	return Set{Env: e, table: t, health: h}
 }
 
 func (q *Set) of(ref wire.Ref) *timer { return q.byRef[ref] }
 
+// Deadline returns the time at which Due next has work, or step.NoDeadline.
 func (q *Set) Deadline() time.Duration {
 	if len(q.heap) == 0 {
 		return step.NoDeadline
@@ -80,6 +81,7 @@ func (q *Set) remove(ref wire.Ref) {
 	q.spare = append(q.spare, s)
 }
 
+// Clear stops all timers, because this node has left.
 func (q *Set) Clear() {
 	for len(q.heap) > 0 {
 		q.remove(q.heap[len(q.heap)-1].ref)

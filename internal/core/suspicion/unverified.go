@@ -10,11 +10,10 @@ import (
 	"github.com/swim-go/swim/wire"
 )
 
-// Unverified holds the accusations of other nodes while this one checks them: most
-// verdicts, and suspicions that come by the dozen. The member gets a ping with a
-// suspicion, and its ack refutes both. Otherwise the end of a cut would make all
-// members suspect or failed on their own side. It has at most one accusation for
-// each row.
+// Unverified holds the accusations of other nodes while this one checks them:
+// most failure declarations, and suspicions that come by the dozen. The member
+// gets a ping with a suspicion, and its ack refutes both. Otherwise the end of
+// a cut would make all members suspect or failed on their own side.
 type Unverified struct {
 	*step.Env
 	table      *member.Table
@@ -22,11 +21,11 @@ type Unverified struct {
 	suspicions *Set
 
 	checked   map[wire.Ref]accusation
-	ends      []checkEnd    // the earliest first
+	ends      []checkEnd    // the earliest first; may have stale entries
 	roundTrip time.Duration // of the last probe, for members that had none
 }
 
-// NewUnverified returns the part in its initial state.
+// NewUnverified returns an Unverified that holds no accusation.
 func NewUnverified(e *step.Env, t *member.Table, out *step.Outbox, suspects *Set) Unverified {
 	return Unverified{Env: e, table: t, out: out, suspicions: suspects}
 }
@@ -34,7 +33,7 @@ func NewUnverified(e *step.Env, t *member.Table, out *step.Outbox, suspects *Set
 type accusation struct {
 	wire.Update
 	until  time.Duration
-	spread bool // others get it once it is believed
+	spread bool // others get it once it is applied
 }
 
 type checkEnd struct {
@@ -42,6 +41,7 @@ type checkEnd struct {
 	ref wire.Ref
 }
 
+// Deadline returns the time at which the next check ends, or step.NoDeadline.
 func (h *Unverified) Deadline() time.Duration {
 	if len(h.ends) == 0 {
 		return step.NoDeadline
@@ -50,7 +50,7 @@ func (h *Unverified) Deadline() time.Duration {
 }
 
 // Tick applies the accusations that were not refuted in time.
-func (h *Unverified) Tick(believe func(ref wire.Ref, u wire.Update, spread bool)) {
+func (h *Unverified) Tick(apply func(ref wire.Ref, u wire.Update, spread bool)) {
 	for h.Deadline() <= h.Now() {
 		ref := h.ends[0].ref
 		h.ends = h.ends[1:]
@@ -63,7 +63,7 @@ func (h *Unverified) Tick(believe func(ref wire.Ref, u wire.Update, spread bool)
 			continue
 		}
 		if known := h.table.Member(ref); wire.Supersedes(&v.Member, &known) {
-			believe(ref, v.Update, v.spread)
+			apply(ref, v.Update, v.spread)
 		}
 	}
 	if len(h.ends) == 0 {
@@ -75,7 +75,7 @@ func (h *Unverified) Tick(believe func(ref wire.Ref, u wire.Update, spread bool)
 func (h *Unverified) AddTo(ping *wire.Message, ref wire.Ref) {
 	r := h.table.Row(ref)
 	if v, ok := h.checked[ref]; ok && v.Name == r.Identity().Name && (v.Incarnation > r.Incarnation() || v.Incarnation == r.Incarnation() && r.State() == wire.Alive) {
-		v.State = wire.Suspect // a verdict could begin a probation
+		v.State = wire.Suspect // a failure could begin flap damping
 		h.out.AddUpdate(ping, wire.Update{Member: v.Member})
 	}
 }

@@ -27,15 +27,14 @@ const (
 	maxHostPings = 4
 )
 
-// pingLimit counts the questions since a time.
+// pingLimit counts the pings of verifyAlive since a time.
 type pingLimit struct {
 	since  time.Duration
 	count  int
 	byHost map[netaddr.Network]int
 }
 
-// allow counts a question to an address. It returns false if there are too
-// many.
+// allow counts a ping to an address. It returns false if there are too many.
 func (q *pingLimit) allow(addr string) bool {
 	host := netaddr.NetworkOf(addr)
 	if q.count >= maxPings || q.byHost[host] >= maxHostPings {
@@ -70,17 +69,17 @@ func (a *Gate) verifyAlive(u *wire.Update) {
 		return
 	}
 	id := a.table.IdentityOf(u) // u refers to the packet
-	claim := wire.Update{From: a.Cfg.Name, Member: wire.Member{
+	update := wire.Update{From: a.Cfg.Name, Member: wire.Member{
 		Name: id.Name, Addr: id.Addr, Meta: id.Meta, Token: id.Token, Epoch: id.Epoch, Incarnation: u.Incarnation, State: wire.Suspect,
 	}}
 	if u.State == wire.Suspect && a.In.From != wire.Self {
 		// The accuser needs a second one, and no member will be that.
-		a.send.SendUpdate(a.In.From, claim)
+		a.send.SendUpdate(a.In.From, update)
 	}
-	claim.Epoch, claim.From = max(claim.Epoch, 1)-1, ""
+	update.Epoch, update.From = max(update.Epoch, 1)-1, ""
 	seq := a.NextSeq()
 	// Some go over streams, in case packets do not reach it.
-	msg := a.out.NewMessage(claim.Addr, protocol.Ping, a.health.PacketsBlocked() || seq%4 == 0)
-	msg.Seq, msg.Target = seq, claim.Name
-	a.out.AddUpdate(msg, claim)
+	msg := a.out.NewMessage(update.Addr, protocol.Ping, a.health.PacketsBlocked() || seq%4 == 0)
+	msg.Seq, msg.Target = seq, update.Name
+	a.out.AddUpdate(msg, update)
 }

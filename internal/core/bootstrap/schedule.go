@@ -10,7 +10,7 @@ import (
 
 const (
 	// MinSeedPause is the time after which a node without other members
-	// contacts the seeds again. It doubles up to Timing.SeedInterval: at a
+	// contacts the seeds again. It doubles up to swim.Timing.SeedInterval: at a
 	// start the seeds may be a second late, and later they may be down for a
 	// day.
 	MinSeedPause = time.Second
@@ -56,17 +56,17 @@ const (
 // SeedSchedule decides the work of each round of the search, and the pause
 // after it.
 type SeedSchedule struct {
-	longest time.Duration // pause
+	longest time.Duration // the maximum pause, before jitter
 	once    bool          // the search ends with the first other member
 	pause   time.Duration
-	was     Situation // at the beginning of the last round
+	was     Situation // at the beginning of the last round, or 0
 	// settled reports that a seed has accepted the node, or that the pause has
 	// reached its maximum. Until then, members that have joined the node may
 	// be as lost as it is: the seeds may start a little later.
 	settled bool
 }
 
-// NewSeedSchedule returns the schedule for a Timing.SeedInterval. With a
+// NewSeedSchedule returns the schedule for a swim.Timing.SeedInterval. With a
 // negative interval, the search ends when the node has found another member.
 func NewSeedSchedule(interval time.Duration) SeedSchedule {
 	s := SeedSchedule{longest: interval, once: interval < 0, pause: MinSeedPause}

@@ -17,11 +17,13 @@ import (
 // Contact means that another node answers this one. That its packets arrive
 // is not enough, and neither is the word of others that it lives.
 //
-// The rows say what the cluster believes. The users of this node may see a
-// worse, private state, which no other node is told: a member is suspect to
-// them if it has missed a roll call (rollcall.go), and failed if this node has
-// given up all (solitude.go) or doubts its return. Only an answer of the member
-// ends that. So Majority can count the members that the users see as alive.
+// The rows have the states that the cluster shares. The users of this node may
+// see a worse, local state: a member is suspect to them if it has missed a
+// check (sweep.go), and failed if this node has given up all members
+// (isolation.go) or has yet to verify its join or return (localstate.go). As a
+// rule, only an answer of the member ends that, or the answers of a sample
+// (sample.go). So swim.Node.Majority can count the members that the users see
+// as alive.
 
 // Tracker tracks whether other members answer this node.
 type Tracker struct {
@@ -38,7 +40,7 @@ type Tracker struct {
 	recent     recent
 	prolonged  prolonged
 	hadContact bool
-	answerer   wire.Ref // the member that answered last
+	answerer   wire.Ref // the member that answered last, or wire.Self
 	msg        evidence
 }
 
@@ -48,13 +50,13 @@ type evidence struct {
 	direct bool // its sender has turned to this process: it joins, or has a message for it
 }
 
-// NewTracker returns the part in its initial state.
+// NewTracker returns the Tracker of a node that has had no contact yet.
 func NewTracker(
 	e *step.Env, t *member.Table, out *step.Outbox, h *health.Local, suspects *suspicion.Set,
-	v *view.View, sn *send.Sender, lists *antientropy.Syncer, calls *Sweep,
+	v *view.View, sn *send.Sender, lists *antientropy.Syncer, sweep *Sweep,
 ) Tracker {
 	return Tracker{
-		Env: e, table: t, out: out, health: h, suspicions: suspects, view: v, send: sn, antiEntropy: lists, sweep: calls,
+		Env: e, table: t, out: out, health: h, suspicions: suspects, view: v, send: sn, antiEntropy: lists, sweep: sweep,
 		recent: recent{seqs: [2]uint32{e.Seq(), e.Seq()}},
 	}
 }
@@ -105,8 +107,8 @@ func (r *recent) advance(e *step.Env) {
 	}
 }
 
-// NotePause makes all that has waited for this process old, if the pause was long.
-// Suspects may have returned meanwhile, so they get another last call.
+// NotePause makes all that has waited for this process old, if the pause was
+// long. Suspects may have returned meanwhile, so they get another final probe.
 func (c *Tracker) NotePause(pause time.Duration) {
 	if pause >= recentPeriods*c.ProbeInterval {
 		c.recent.seqs, c.recent.streamsAt = [2]uint32{c.NextSeq(), c.Seq()}, c.Now()+c.ProbeTimeout
@@ -115,8 +117,8 @@ func (c *Tracker) NotePause(pause time.Duration) {
 	c.sweep.notePause(pause)
 }
 
-// NoteMessage records that a message has arrived from another node. It calls fail
-// for a member whose private verdict has to become that of its row.
+// NoteMessage records that a message has arrived from another node. It calls
+// fail for a member whose local failure has to become the state of its row.
 func (c *Tracker) NoteMessage(from step.Path, msg *wire.Message, fail func(wire.Ref)) {
 	sender := c.In.From
 	c.health.NoteMessage(sender, from.Stream)
@@ -130,7 +132,7 @@ func (c *Tracker) NoteMessage(from step.Path, msg *wire.Message, fail func(wire.
 	} else if c.msg.answer && msg.Kind == protocol.Ack && c.antiEntropy.IsRestart(&msg.Sender) {
 		c.endIsolation() // otherwise the next process of a member would begin as failed
 	} else if ref, live := c.table.FindPeer(msg.Sender.Name); live && c.In.Replaced && c.prolonged.alone {
-		fail(ref) // its clock may be behind, and it waits for that verdict to take the name
+		fail(ref) // its clock may be behind, and it waits for that failure to take the name
 	}
 	if !c.hadContact && (c.msg.answer || c.msg.direct) {
 		c.noteFirstContact()
@@ -138,7 +140,7 @@ func (c *Tracker) NoteMessage(from step.Path, msg *wire.Message, fail func(wire.
 	switch r := c.table.Row(sender); {
 	case r.LocalState() == 0 || c.prolonged.alone:
 	case r.LocalState() != wire.Failed:
-		if c.msg.answer && !c.sweep.has(sender) { // otherwise it may be older than the call
+		if c.msg.answer && !c.sweep.has(sender) { // otherwise it may be older than the check
 			c.view.Show(sender, 0, protocol.Refuted)
 		}
 	case c.msg.answer && r.State() == wire.Alive, msg.Kind == protocol.SyncReply: // a suspect may fail twice, but a join needs its seed

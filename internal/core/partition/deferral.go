@@ -24,13 +24,14 @@ func (c *Tracker) refusedTooLong() bool {
 	return c.health.Silence() > params.RefusedPeriods*c.ProbeInterval && c.AllRefuse()
 }
 
-// blockedFactor multiplies AlonePeriods while the transport takes no packets.
+// blockedFactor multiplies [params.AlonePeriods] while the transport takes no
+// packets.
 const blockedFactor = 10
 
 // isAlone reports whether an isolated node gives up all members, and why. It
 // need not wait if all their ports refuse connections: then it is more likely
 // that the processes have ended than that a firewall rejects everything. The
-// verdicts are for its own users. One becomes that of the row when a later
+// failures are local states. Each becomes the state of the row when a later
 // probe of the member fails.
 func (c *Tracker) isAlone() (protocol.Reason, bool) {
 	if c.AllRefuse() {
@@ -61,10 +62,10 @@ func (c *Tracker) askedAgain() time.Duration {
 }
 
 // PairDeadline returns the time at which a node gives up its only other member,
-// if no message comes from it. A pair has no relay and so no control, but this
-// node cannot be wrong about many members. It waits as long as an isolation
-// takes, from its first ping on, and for the end of a pause that it cannot rule
-// out.
+// if no message comes from it. A pair has no relay whose response could show
+// that the network works, but this node cannot be wrong about many members. It
+// waits as long as an isolation takes, from its first ping on, and for the end
+// of a pause that it cannot rule out.
 func (c *Tracker) PairDeadline() time.Duration {
 	if c.send.AskedAt() == 0 || c.table.Peers() != 1 || c.prolonged.alone || c.LoneTime > 0 || !c.table.SelfLive() {
 		return step.NoDeadline

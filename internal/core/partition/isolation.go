@@ -17,8 +17,8 @@ import (
 // what it decided alone. Otherwise a node that was cut off from 1,000 members
 // would accuse all of them when it returns, and each would have to refute that.
 //
-// After the first answer, a roll call settles each member: it returns, or the
-// verdict becomes that of its row.
+// After the first answer, a sweep checks each member: it returns, or its local
+// failure becomes the state of its row.
 type prolonged struct {
 	alone bool
 	since time.Duration
@@ -30,7 +30,7 @@ type prolonged struct {
 // maxOutlived is the maximum number of other members of such a cluster.
 const maxOutlived = 3
 
-// OutlivedFor returns the age of a private verdict that the members which have
+// OutlivedFor returns the age of a local failure that the members which have
 // just joined cannot know of, and otherwise 0.
 func (c *Tracker) OutlivedFor(ref wire.Ref) uint32 {
 	if c.Now() >= c.prolonged.outlivedUntil || !c.table.LocallyFailed(ref) {
@@ -39,8 +39,8 @@ func (c *Tracker) OutlivedFor(ref wire.Ref) uint32 {
 	return member.Age(min(c.Now()-c.prolonged.since, c.ForgetAfter/2))
 }
 
-// endProlonged ends the solitude, because an answer has arrived. The only
-// other member is told that this node declared it failed: it may have been
+// endProlonged ends the prolonged isolation, because an answer has arrived. The
+// only other member is told that this node declared it failed: it may have been
 // paused, and then does not know. With more members, it was this node that the
 // others missed.
 func (c *Tracker) endProlonged() {
@@ -72,7 +72,8 @@ func (c *Tracker) Present() int {
 	return c.table.Peers() - c.table.NumLocallyFailed()
 }
 
-// GiveUp begins the solitude if it is time for that, and returns the reason.
+// GiveUp begins the prolonged isolation if it is time for that, and returns the
+// reason.
 func (c *Tracker) GiveUp() (protocol.Reason, bool) {
 	reason, alone := c.isAlone()
 	if alone {
@@ -81,7 +82,7 @@ func (c *Tracker) GiveUp() (protocol.Reason, bool) {
 	return reason, alone
 }
 
-// AloneSince returns the start of the last solitude.
+// AloneSince returns the start of the last prolonged isolation.
 func (c *Tracker) AloneSince() time.Duration { return c.prolonged.since }
 
 // Isolate reports that no member answers this node. It cannot know whether the

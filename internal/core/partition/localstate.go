@@ -35,7 +35,7 @@ func (c *Tracker) AfterChange(ref wire.Ref, news *wire.Update) {
 	}
 }
 
-// localStateAfter returns the private state of a member whose row is about to
+// localStateAfter returns the local state of a member whose row is about to
 // become equal to an update. before is the row until now.
 func (c *Tracker) localStateAfter(ref wire.Ref, before *wire.Member, u *wire.Update) wire.State {
 	r, returns := c.table.Row(ref), before.State == wire.Failed && before.Epoch == u.Epoch

@@ -5,13 +5,13 @@ import (
 	"github.com/swim-go/swim/wire"
 )
 
-// This file chooses the members for a roll call, and draws the conclusions
-// about those that were not asked.
+// This file chooses the members for a sweep, and draws the conclusions about
+// those that were not asked.
 
-// sample counts the calls that stand for all members.
+// sample counts the checks that stand for all members.
 type sample struct {
 	size, answered, missed int
-	random                 bool // otherwise its members all had a private state
+	random                 bool // otherwise its members all had a local state
 }
 
 // start asks all live members, or a sample.
@@ -25,7 +25,7 @@ func (c *Sweep) start() {
 		return
 	}
 	if len(c.checks) > maxChecks/2 || c.sample.size > 0 || !c.maySample() {
-		return // the calls before are not decided, or there would be too few
+		return // the checks before are not decided, or there would be too few
 	}
 	c.sample.random = true
 	for c.mayCheck() { // not by the Selector, which may prefer the zone of this node
@@ -80,7 +80,7 @@ func (c *Sweep) weighSample() {
 	}
 }
 
-// requestSweeps tells the members that have answered to call the roll.
+// requestSweeps tells the members that have answered to start a sweep.
 func (c *Sweep) requestSweeps() {
 	told := 0
 	for ref := range c.table.Refs() {
@@ -91,22 +91,24 @@ func (c *Sweep) requestSweeps() {
 	}
 }
 
-// skips reports whether a call counts as missed without being sent. In a
-// large cluster, each node would otherwise ask dozens of suspects that their
-// accusers and relays ask anyway. A missed call would confirm a private verdict.
+// skips reports whether a check counts as missed without being sent. In a large
+// cluster, each node would otherwise ask dozens of suspects that their accusers
+// and relays ask anyway. A missed check would confirm a local failure.
 func (c *Sweep) skips(k *check) bool {
 	return c.table.IsLarge() && !k.followUp && c.table.Row(k.ref).State() == wire.Suspect && !c.table.LocallyFailed(k.ref)
 }
 
-// mayCheck reports whether there is room for another call. The guarantees of a
-// small cluster need all of its calls, and those overload no host.
+// mayCheck reports whether there is room for another check. The guarantees of a
+// small cluster need all of its checks, and those overload no host.
 func (c *Sweep) mayCheck() bool {
 	return len(c.checks) < maxChecks && (!c.table.IsLarge() || c.health.Budget() > 0)
 }
 
-// isOverloaded reports whether the silence of a called member says nothing, since
-// answers come late. A call is then a single ping, and no member is doubted.
+// isOverloaded reports whether the silence of a checked member says nothing,
+// since answers come late. A check is then a single ping, and no member is
+// suspected locally.
 func (c *Sweep) isOverloaded() bool { return c.table.IsLarge() && c.health.Overloaded() }
 
-// maySample reports whether the budget has enough calls to stand for all members.
+// maySample reports whether the budget has enough checks to stand for all
+// members.
 func (c *Sweep) maySample() bool { return c.health.Budget() >= maxChecks/2 }

@@ -18,21 +18,23 @@ import (
 // Sweep finds out within two periods which members still answer this node.
 // Probes cannot: after a cut, most members have their turn much later, and
 // suspicions spread badly when most gossip is lost. Both sides would have the
-// Majority meanwhile.
+// majority meanwhile.
 //
-// A quiet cluster has no roll calls. A node calls the roll when a member stays
+// A quiet cluster has no sweeps. A node starts a sweep when a member stays
 // silent for a period after its probe has failed, and after a pause. It pings
 // all members, then again and through relays. Those that stay silent are
 // suspect to its users, and get a probe. If it misses a quarter of the cluster
-// then, the members that have answered call the roll too. Every cut separates
-// two neighbours on the ring, so it is noticed on both sides.
+// then, the members that have answered start a sweep too. Every cut separates a
+// member from its ring successor, so it is noticed on both sides.
 //
 // In a larger cluster, a sample stands for all members. If three quarters of it
 // answer, the others are taken to do so as well, and likewise if three quarters
 // do not. A sample cannot tell a side of nearly half from a majority, so such a
-// side has to wait for ordinary suspicions; TestMajorityAfterCut measures that.
+// side has to wait for ordinary suspicions; TestMajorityAfterCut in package
+// core measures that.
 //
-// A lasting cut with a single bridge keeps calls and extra probes going.
+// A lasting cut that only one preferred relay crosses keeps checks and extra
+// probes going.
 type Sweep struct {
 	*step.Env
 	table  *member.Table
@@ -42,24 +44,25 @@ type Sweep struct {
 	view   *view.View
 	send   *send.Sender
 
-	checks  []check
+	checks  []check       // at most maxChecks
 	next    time.Duration // the time for the next tries
 	seq     uint32        // of the latest tries
 	streams int           // the number of those over streams
-	// due is the time for the next roll call if one is wanted, and otherwise for a
-	// call of the neighbour, which answered probes put off.
+	// due is the time for the next sweep if one is wanted, and otherwise for a
+	// check of the ring successor, which answered probes put off. It is
+	// step.NoDeadline from Stop until resume, and then no check starts.
 	due       time.Duration
-	last      time.Duration // the start of the last one
+	last      time.Duration // the start of the last sweep
 	lastProbe time.Duration // the start of the last answered probe
 	wanted    bool          // there is a sign of a cut
 	// lost is the sum of the short pauses since lostSince.
 	lost, lostSince time.Duration
-	// more reports that members with a private state may wait for a call.
+	// more reports that members with a local state may wait for a check.
 	more   bool
 	sample sample
 }
 
-// NewSweep returns the part in its initial state.
+// NewSweep returns a Sweep without pending checks.
 func NewSweep(
 	e *step.Env, t *member.Table, out *step.Outbox, h *health.Local, rt *route.Router,
 	v *view.View, sn *send.Sender,
@@ -70,7 +73,7 @@ func NewSweep(
 	}
 }
 
-// check is the question to one member.
+// check is a series of pings that tests whether one member answers.
 type check struct {
 	ref      wire.Ref
 	seq      uint32 // of its first ping; answers to earlier requests are too old
@@ -86,21 +89,22 @@ const (
 	// maxStreams is the maximum number of streams in half a period. More
 	// would take the places of those for probes.
 	maxStreams = 16
-	// checkTries is the number of pings to each, two in a period, and callRelays
-	// the number of relays for each of the later half.
+	// checkTries is the number of pings to each, two in a period, and
+	// checkRelays the number of relays for each of the later half.
 	checkTries  = 4
 	checkRelays = 2
 	// calmPeriods is the time in which two probes have to be answered. One of
-	// them went to the neighbour.
+	// them went to the ring successor.
 	calmPeriods = 3
 )
 
-// sweepRequest is the payload of a ping whose receiver has to call the roll.
+// sweepRequest is the payload of a ping whose receiver has to start a sweep.
 var sweepRequest = []byte{1}
 
+// Deadline returns the time at which Tick next has to run.
 func (c *Sweep) Deadline() time.Duration { return min(c.next, c.due) }
 
-// Stop ends all calls, because this node is isolated or has left.
+// Stop ends all checks, because this node is isolated or has left.
 func (c *Sweep) Stop() {
 	c.checks, c.sample, c.seq, c.streams = nil, sample{}, 0, 0
 	c.next, c.due, c.wanted, c.more = step.NoDeadline, step.NoDeadline, false, false
@@ -122,21 +126,21 @@ func (c *Sweep) NoteCalm(began time.Duration) {
 	c.lastProbe = began
 }
 
-// want starts a roll call now, or calmPeriods after the last one.
+// want starts a sweep now, or calmPeriods after the last one.
 func (c *Sweep) want() {
 	if c.due != step.NoDeadline {
 		c.due, c.wanted = max(c.Now(), c.last+calmPeriods*c.ProbeInterval), true
 	}
 }
 
-// resume asks the members with a private state, after an isolation.
+// resume asks the members with a local state, after an isolation.
 func (c *Sweep) resume() {
 	if c.table.SelfLive() {
 		c.due, c.next, c.more = c.Now()+calmPeriods*c.ProbeInterval, c.Now(), true
 	}
 }
 
-// checkSoon asks a member that has got a private state.
+// checkSoon asks a member that has got a local state.
 func (c *Sweep) checkSoon(ref wire.Ref) {
 	if c.due != step.NoDeadline {
 		if i := c.find(ref); i >= 0 { // it has just changed, so it may answer now
@@ -150,9 +154,9 @@ func (c *Sweep) checkSoon(ref wire.Ref) {
 	}
 }
 
-// notePause makes up for the time in which this process could not notice a
-// cut. If there is none left for answers, they have to come first. It has to
-// precede health.NotePause: only a congestion before the pause is an overload.
+// notePause makes up for the time in which this process could not notice a cut.
+// If there is none left for answers, they have to come first. It has to precede
+// [health.Local.NotePause]: only a congestion before the pause is an overload.
 func (c *Sweep) notePause(pause time.Duration) {
 	stale := pause > params.StalePeriods*c.ProbeInterval
 	if c.table.IsLarge() && c.health.Congested() && !stale {
@@ -173,24 +177,24 @@ func (c *Sweep) notePause(pause time.Duration) {
 		c.view.SuspectAll()
 	}
 	c.checks, c.sample, c.more = c.checks[:0], sample{}, true
-	c.next = c.Now() + c.ProbeInterval/2 // the old time may be now, and would end the new calls
+	c.next = c.Now() + c.ProbeInterval/2 // the old time may be now, and would end the new checks
 	c.start()
 	for i := range c.checks {
 		c.checks[i].tries = tries
 	}
 }
 
-// Tick sends the tries that are due, and starts a roll call if that
-// is. It calls probe for a silent member, or fail if the users have already given
-// that member up.
+// Tick sends the tries that are due, and starts a sweep if one is due. It calls
+// probe for a silent member, or fail if the users have already given that
+// member up.
 func (c *Sweep) Tick(probe, fail func(wire.Ref)) {
 	if c.Now() >= c.next {
 		c.next, c.seq, c.streams = step.NoDeadline, c.NextSeq(), 0
 		missed := c.endChecks(probe, fail)
 		for i := range c.checks {
 			k := &c.checks[i]
-			// A roll call since the start of the scout has seen its cut. And a host
-			// that a connection waits for does answer.
+			// A sweep since the start of the follow-up probe has seen its cut.
+			// And a host that a connection waits for does answer.
 			if k.tries++; k.followUp && k.tries == checkTries-1 && c.last < c.Now()-c.ProbeInterval && !c.router.IsConnecting(k.ref) {
 				c.want()
 			}
@@ -220,8 +224,9 @@ func (c *Sweep) Tick(probe, fail func(wire.Ref)) {
 	c.wanted = false
 }
 
-// FollowUp calls one member, and the roll if that stays silent for a period. Where
-// packets are lost, most failed probes are no sign of a cut.
+// FollowUp starts a follow-up probe of a member, and a sweep if the member
+// stays silent for a period. Where packets are lost, most failed probes are no
+// sign of a cut.
 func (c *Sweep) FollowUp(ref wire.Ref) {
 	if ref != wire.Self && c.due != step.NoDeadline && !c.has(ref) && c.mayCheck() && !c.FewPackets {
 		c.startCheck(check{ref: ref, followUp: true})
@@ -269,7 +274,7 @@ func (c *Sweep) pingIndirectly(ref wire.Ref) {
 }
 
 // ReceiveAck processes an ack for any request, and reports whether it answers a
-// call.
+// check.
 func (c *Sweep) ReceiveAck(msg *wire.Message) bool {
 	if len(c.checks) == 0 {
 		return false
@@ -294,7 +299,7 @@ func (c *Sweep) ReceiveAck(msg *wire.Message) bool {
 	return true
 }
 
-// endChecks ends the calls that have had all their tries, and reports whether
+// endChecks ends the checks that have had all their tries, and reports whether
 // there were any.
 func (c *Sweep) endChecks(probe, fail func(wire.Ref)) (ended bool) {
 	missed, probes := 0, c.router.AllowedProbes(maxChecks, false)
@@ -335,7 +340,7 @@ func (c *Sweep) endChecks(probe, fail func(wire.Ref)) (ended bool) {
 // IsLatest reports whether seq is the number of the latest tries.
 func (c *Sweep) IsLatest(seq uint32) bool { return seq == c.seq }
 
-// NotePing calls the roll if the ping of a member requests that.
+// NotePing starts a sweep if the ping of a member requests that.
 func (c *Sweep) NotePing(msg *wire.Message) {
 	if slices.Equal(msg.Payload, sweepRequest) && !c.In.Newcomer {
 		c.want()

@@ -16,7 +16,7 @@ import (
 // would hear of each suspicion, refute it, and be suspected again without end.
 //
 // The member itself can tell: pings and gossip arrive at the announced address,
-// responses do not. If it is in doubt, it requests an address check: another
+// responses do not. If it is unsure, it requests an address check: another
 // member sends one ping to the announced address, and responds with a nack if
 // there is no ack. If there are nacks and no ping, the address is unreached.
 // From then on, the member refutes nothing. The others declare it failed once,
@@ -37,7 +37,7 @@ type reach struct {
 	provenAt  time.Duration // the last time
 	provenBy  string        // the member that sent it
 	checkedAt time.Duration // of the last checkUnpinged
-	unreached bool
+	unreached bool          // a check got only nacks, and nothing arrived there
 	check     addressCheck
 	// A packet has arrived lately, so until packetsUntil checks need no streams.
 	packetsUntil time.Duration
@@ -183,8 +183,8 @@ func (r *Refuter) advanceCheck() {
 		return
 	}
 	to := c.to
-	if witness, ok := r.table.Find(r.reach.provenBy); ok && r.table.Peer(witness) && c.sent == 0 && c.trial == "" {
-		to = r.table.Addr(witness)
+	if preferred, ok := r.table.Find(r.reach.provenBy); ok && r.table.Peer(preferred) && c.sent == 0 && c.trial == "" {
+		to = r.table.Addr(preferred)
 	}
 	if to == "" {
 		for _, ref := range r.router.Pick(1, wire.ForRelay, wire.Self) {
@@ -219,7 +219,7 @@ func (r *Refuter) checkOverStream() bool {
 }
 
 // requestPing makes a new message a request for a ping to the announced
-// address, or to the one that this node will announce after its probation.
+// address, or to the one that this node will announce after flap damping.
 func (r *Refuter) requestPing(msg *wire.Message, seq uint32) {
 	msg.Seq, msg.Target = seq, r.Cfg.Name
 	self, latest := wire.Update{Member: r.table.Member(wire.Self)}, r.identity()

@@ -18,17 +18,18 @@ import (
 // the delay by a restart.
 type damping struct {
 	failures    int           // recent ones
-	last        time.Duration // time of the last verdict
+	last        time.Duration // time of the last failure declaration
 	waiting     bool          // a refutation is pending until returnAt
 	incarnation uint32        // the incarnation to refute
-	accuser     string        // the member that sent the last verdict
+	accuser     string        // the member that sent the last declaration
 	delay       time.Duration
 	returnAt    time.Duration    // 0 while there is no delay
-	identity    *member.Identity // changed during the probation, to be announced at its end
+	identity    *member.Identity // a change that waits with the refutation, or nil
 
-	// Verdicts do not count until excusedUntil, because the process was stopped.
-	// It usually refutes a suspicion in its socket first, which makes the verdict
-	// stale. Its return must not depend on whether a stream overtakes that packet.
+	// Failures do not count until excusedUntil, because the process was
+	// stopped. It usually refutes a suspicion in its socket first, which makes
+	// the declaration stale. Its return must not depend on whether a stream
+	// overtakes that packet.
 	excusedUntil time.Duration
 
 	// unreached reports that the refutation waits until this node is reached at
@@ -39,12 +40,12 @@ type damping struct {
 }
 
 const (
-	// forgiveAfter is the time after which one verdict no longer counts.
+	// forgiveAfter is the time after which one failure no longer counts.
 	forgiveAfter = 5 * time.Minute
 	// maxDelayDoublings limits the delay to 16 times ReturnDelay.
 	maxDelayDoublings = 4
 	// returnedPeriods is the number of periods for which a member that has
-	// returned may still send verdicts from before.
+	// returned may still send failure declarations from before.
 	returnedPeriods = 60
 	// healthyPeriods is the maximum number of periods without a packet at the
 	// end of the delay.
@@ -65,11 +66,11 @@ func (r *Refuter) delaysRefutation(u *wire.Update) bool {
 		return false
 	}
 	if u.State != wire.Failed {
-		// The refutation of a suspicion of the same incarnation would
-		// refute the verdict too.
+		// The refutation of a suspicion of the same incarnation would refute
+		// the failure too.
 		return p.waiting && u.Incarnation <= p.incarnation
 	}
-	if p.waiting { // the same verdict from another member
+	if p.waiting { // the same failure from another member
 		p.incarnation, p.accuser = max(p.incarnation, u.Incarnation), r.table.KeepName(r.In.Sender)
 		return true
 	}
@@ -82,7 +83,7 @@ func (r *Refuter) delaysRefutation(u *wire.Update) bool {
 
 // lost reports whether this node and a member have lost each other. Then the
 // network was cut between the two, and neither is the problem. If this node
-// waited, the members on its own side would hear of the verdict, and declare it
+// waited, the members on its own side would hear of the failure, and declare it
 // failed as well.
 func (r *Refuter) lost(name string) bool {
 	return r.table.FailedSince(name, r.Now()-returnedPeriods*r.ProbeInterval)
@@ -99,8 +100,8 @@ func (r *Refuter) NotePause(pause time.Duration) {
 // problem.
 func (r *Refuter) NoteUnheard() { r.damping.extend(r.Now()) }
 
-// startDelay counts a verdict. It starts the delay of the refutation and returns
-// true, unless the verdict is the only recent one.
+// startDelay counts a failure. It starts the delay of the refutation and
+// returns true, unless the failure is the only recent one.
 func (r *Refuter) startDelay() bool {
 	p := &r.damping
 	p.failures -= min(p.failures, int((r.Now()-p.last)/forgiveAfter))
@@ -115,8 +116,8 @@ func (r *Refuter) startDelay() bool {
 	return true
 }
 
-// withholdRefutation notes a suspicion or a verdict while no member reaches this
-// node at its announced address.
+// withholdRefutation notes a suspicion or a failure declaration while no member
+// reaches this node at its announced address.
 func (r *Refuter) withholdRefutation(u *wire.Update) {
 	p := &r.damping
 	if u.State == wire.Failed && !p.declared {
@@ -173,7 +174,7 @@ func (p *damping) extend(now time.Duration) {
 	}
 }
 
-// endDamping refutes the verdict at the end of the delay.
+// endDamping refutes the failure at the end of the delay.
 func (r *Refuter) endDamping() {
 	p := &r.damping
 	if !p.waiting || p.unreached || r.Now() < p.returnAt {
@@ -204,19 +205,19 @@ func (r *Refuter) refutePending() {
 // this node lives. It has to have the changes that have waited.
 func (r *Refuter) endWait() {
 	p := &r.damping
-	if p.unreached { // the node still describes itself as before; see claim
+	if p.unreached { // the node still describes itself as before; see Update
 		return
 	}
 	if p.identity != nil {
 		r.table.SetSelf(r.table.KeepIdentity(r.identity()), r.table.Self().Incarnation())
 	}
-	if p.waiting { // the members learn only now that the verdict is over
+	if p.waiting { // the members learn only now that the failure is over
 		r.declaration.at = r.Now()
 	}
 	p.waiting, p.returnAt, p.identity = false, 0, nil
 }
 
-// ClearDamping ends the probation and forgets all verdicts. It does not make
+// ClearDamping ends flap damping and forgets all failures. It does not make
 // this node reachable.
 func (r *Refuter) ClearDamping() {
 	if r.damping.unreached {

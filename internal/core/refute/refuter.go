@@ -12,11 +12,8 @@ import (
 	"github.com/swim-go/swim/wire"
 )
 
-// Refuter answers the question: may this node say that it lives? It owns the
-// local member's identity and incarnation. Usually it refutes an accusation at
-// once. It waits if this node is declared failed again and again
-// (probation.go), is not reached at the address that it announces (reach.go),
-// or has been replaced by another process (conflict.go).
+// Refuter answers the question: may this node say that it lives? Usually it
+// refutes an accusation at once.
 type Refuter struct {
 	*step.Env
 	table  *member.Table
@@ -38,7 +35,7 @@ type Refuter struct {
 	withheld    bool   // a change of the local member is not gossiped yet
 }
 
-// New returns the part in its initial state.
+// New returns a Refuter for the local member of t.
 func New(
 	e *step.Env, t *member.Table, out *step.Outbox, h *health.Local, rt *route.Router,
 	g *gossip.Gossip,
@@ -66,6 +63,8 @@ func (r *Refuter) NoteMessage(from step.Path, msg *wire.Message) {
 	r.noteResponse(msg)
 }
 
+// Tick takes the name back, ends flap damping, advances the address check and
+// repeats the report of a name conflict, as far as each is due.
 func (r *Refuter) Tick() {
 	r.reclaimName()
 	r.endDamping()
@@ -73,6 +72,7 @@ func (r *Refuter) Tick() {
 	r.remindOfConflict()
 }
 
+// Deadline returns the time at which Tick next has to run.
 func (r *Refuter) Deadline() time.Duration {
 	return min(r.damping.deadline(), r.reach.deadline(), r.replacement.deadline())
 }
@@ -86,8 +86,8 @@ func (r *Refuter) Update() wire.Update {
 	return u
 }
 
-// identity returns the latest identity of the local member. During a probation,
-// the table still has the one that was announced.
+// identity returns the latest identity of the local member. While a refutation
+// waits, the table still has the one that was announced.
 func (r *Refuter) identity() member.Identity {
 	identity := *cmp.Or(r.damping.identity, r.table.Self().Identity())
 	identity.Epoch = r.table.Epoch()

@@ -12,10 +12,10 @@ import (
 
 // The members keep telling the earlier of two processes with one name about the
 // later process. The later process hears of the earlier process in one packet,
-// which may be lost, but members send their questions to the later process. So
+// which may be lost, but members send their requests to the later process. So
 // the earlier process repeats that packet.
 
-// reminder is a Namesake with the state of the repetitions.
+// reminder is a [step.Namesake] with the state of the repetitions.
 type reminder struct {
 	step.Namesake
 	signs  uint64 // Stats.Conflicts at the last tick
@@ -28,7 +28,7 @@ type reminder struct {
 func (n *reminder) found(addr string) { n.Addr, n.Ended = addr, false }
 
 // NoteConflict records what a message says about other processes with the local
-// name. reportConflict knows only the source of a packet, which may be that of
+// name. ReportConflict knows only the source of a packet, which may be that of
 // a connection, and reports each process only once.
 func (r *Refuter) NoteConflict(from step.Path, msg *wire.Message) {
 	n, name := &r.reminder, r.Cfg.Name
@@ -69,8 +69,11 @@ func (r *Refuter) remindOfConflict() {
 	*protocol.Receiver(msg) = protocol.NameHash(self.Name)
 }
 
+// Replaced reports whether the members follow a later process with the local
+// name.
 func (r *Refuter) Replaced() bool { return r.reminder.followed > r.table.Epoch() }
 
+// ConflictChecked records whether the process from LastConflict still runs.
 func (r *Refuter) ConflictChecked(runs bool) {
 	if r.reminder.Ended = !runs; runs {
 		r.reminder.SeenAt = r.Now()

@@ -6,12 +6,12 @@ import (
 	"github.com/swim-go/swim/wire"
 )
 
-// failureNotices has the verdicts that members may not have heard, although they have
-// returned. One that was paused briefly refutes the suspicion first, and one
-// that could not receive returns with any change. Then no member holds it for
-// failed any more. Programs drop leases and caches when they were declared
-// failed, so each ping repeats the verdict until one is answered, and one of
-// those members gets a ping in each period.
+// failureNotices has the failure declarations that members may not have heard,
+// although they have returned. One that was paused briefly refutes the
+// suspicion first, and one that could not receive returns with any change. Then
+// no member holds it for failed any more. Programs drop leases and caches when
+// they were declared failed, so each ping repeats the declaration until one is
+// answered, and one of those members gets a ping in each period.
 type failureNotices []failureNotice
 
 type failureNotice struct {
@@ -20,8 +20,8 @@ type failureNotice struct {
 	seq         uint32 // of the last ping that had it
 }
 
-// maxNotices is the maximum number of those. More members return together after
-// a partition, and hear of it from many.
+// maxNotices is the maximum number of pending failure notices. More members
+// return together after a partition, and hear of it from many.
 const maxNotices = 64
 
 func (u failureNotices) find(ref wire.Ref) int {
@@ -52,7 +52,7 @@ func (sn *Sender) noticeUpdate(v failureNotice) wire.Update {
 	return u
 }
 
-// SendNotice pings the member that has waited longest for its verdict.
+// SendNotice pings the member that has waited longest for its failure notice.
 func (sn *Sender) SendNotice() {
 	if len(sn.notices) > 0 && !sn.health.Isolated() {
 		v := sn.notices[0]
@@ -63,7 +63,7 @@ func (sn *Sender) SendNotice() {
 	}
 }
 
-// addNotice adds the verdict that its target may not have heard to a ping.
+// addNotice adds the target's pending failure notice to a ping.
 func (sn *Sender) addNotice(ping *wire.Message, ref wire.Ref) {
 	if i := sn.notices.find(ref); i >= 0 {
 		if sn.notices[i].seq = ping.Seq; !sn.out.AddUpdate(ping, sn.noticeUpdate(sn.notices[i])) {
@@ -72,7 +72,7 @@ func (sn *Sender) addNotice(ping *wire.Message, ref wire.Ref) {
 	}
 }
 
-// noteAck reports whether an ack shows that its sender has heard its verdict.
+// noteAck reports whether an ack shows that its sender has received its notice.
 func (u *failureNotices) noteAck(from wire.Ref, seq uint32) bool {
 	i := u.find(from)
 	told := i >= 0 && (*u)[i].seq == seq
@@ -82,5 +82,6 @@ func (u *failureNotices) noteAck(from wire.Ref, seq uint32) bool {
 	return told
 }
 
-// AckNotice reports whether the ack in hand shows that a verdict was heard.
+// AckNotice reports whether the ack in hand shows that a failure notice has
+// arrived.
 func (sn *Sender) AckNotice(seq uint32) bool { return sn.notices.noteAck(sn.In.From, seq) }

@@ -15,7 +15,8 @@ import (
 	"github.com/swim-go/swim/wire"
 )
 
-// Sender builds the pings of all parts, and the updates for single members.
+// Sender builds pings and updates for the other parts. Packages leave and
+// admission build their own pings.
 type Sender struct {
 	*step.Env
 	table      *member.Table
@@ -28,13 +29,13 @@ type Sender struct {
 	refuter    *refute.Refuter
 	view       *view.View
 
-	notices failureNotices
+	notices failureNotices // at most maxNotices; SendNotice takes the first
 	// askedAt is the time of the first ping since the last message from a member,
 	// or 0.
 	askedAt time.Duration
 }
 
-// New returns the part in its initial state.
+// New returns a Sender without pending failure notices.
 func New(
 	e *step.Env, t *member.Table, out *step.Outbox, h *health.Local, suspects *suspicion.Set,
 	checks *suspicion.Unverified, rt *route.Router, g *gossip.Gossip, r *refute.Refuter, v *view.View,
@@ -68,6 +69,9 @@ func (sn *Sender) ResetAsked() { sn.askedAt = 0 }
 // Digest returns the digest of the live members that this node knows.
 func (sn *Sender) Digest() uint32 { return sn.table.Digest(!sn.refuter.IsOut()) }
 
+// secondPings is the number of packets that have to be lost as well.
+const secondPings = 2
+
 // NotePackets notes that a member responds over streams, or to packets. The packets
 // of a probe may be lost by chance, and the next probe of this member may be minutes
 // away. So it is pinged again at once.
@@ -79,9 +83,6 @@ func (sn *Sender) NotePackets(ref wire.Ref, blocked bool) {
 		sn.Ping(ref, sn.NextSeq())
 	}
 }
-
-// secondPings is the number of packets that have to be lost as well.
-const secondPings = 2
 
 // reportAfter is the number of probes in a row that only streams answered,
 // after which users are told. In a network that loses many packets, a few in a

@@ -6,15 +6,15 @@ import (
 	"github.com/swim-go/swim/wire"
 )
 
-// A dismissal is a note on a verdict: a user expects the member not to return,
-// so all users see it as left. Its row stays failed, and all rules for failed
-// members apply. A row that has left would be wrong for a member that is only
-// cut off: nodes believe a departure without a check, and do not search for a
-// member that has left.
+// A force-leave, which users know as swim.Node.Dismiss, is a note on a failure
+// declaration: a user expects the member not to return, so all users see it as
+// left. Its row stays failed, and all rules for failed members apply. A row
+// that has left would be wrong for a member that is only cut off: nodes accept
+// a departure without a check, and do not search for a member that has left.
 //
-// Nodes that know no dismissals list the member as failed. They are not told
+// Nodes that know no force-leaves list the member as failed. They are not told
 // that it has left, since they would pass that on to nodes that reach it. With
-// a Codec that drops the Cause, a dismissal stays at its node, and each
+// a Codec that drops the Cause, a force-leave stays at its node, and each
 // comparison with that node exchanges whole lists until the member is
 // forgotten.
 
@@ -30,8 +30,8 @@ func (d forceLeave) covers(seen wire.Member) bool {
 	return seen.Epoch == d.epoch && seen.Incarnation == d.incarnation && (seen.State == wire.Suspect || seen.State == wire.Failed)
 }
 
-// ForceLeave keeps the first dismissal of a member's incarnation. by may refer
-// to a packet.
+// ForceLeave keeps the first force-leave of a member's incarnation. by may
+// refer to a packet.
 func (v *View) ForceLeave(ref wire.Ref, by string, of *wire.Member, spread bool) {
 	d := forceLeave{by, of.Epoch, of.Incarnation}
 	if _, noted := v.forceLeaves[ref]; noted || !d.covers(v.table.View(ref)) {
@@ -48,8 +48,8 @@ func (v *View) ForceLeave(ref wire.Ref, by string, of *wire.Member, spread bool)
 	}
 }
 
-// reviewForceLeave follows each change that the users see of a member. A sign of
-// life ends the dismissal, so that it cannot hide the next failure.
+// reviewForceLeave follows each change that the users see of a member. A sign
+// of life ends the force-leave, so that it cannot hide the next failure.
 func (v *View) reviewForceLeave(ref wire.Ref) {
 	d, noted := v.forceLeaves[ref]
 	if !noted {
@@ -63,8 +63,9 @@ func (v *View) reviewForceLeave(ref wire.Ref) {
 	}
 }
 
-// ForcedBy returns the member that has dismissed a failed row, or "". Other
-// nodes are not told while the failure is private; see solitude.
+// ForcedBy returns the member that has forced a failed member to leave, or "".
+// Other nodes are not told while the failure is only a local state; see
+// partition/isolation.go.
 func (v *View) ForcedBy(ref wire.Ref) string {
 	if v.table.Row(ref).State() != wire.Failed {
 		return ""
@@ -72,10 +73,10 @@ func (v *View) ForcedBy(ref wire.Ref) string {
 	return v.forceLeaves[ref].by
 }
 
-// SpreadForceLeave gossips the dismissal of a failed row, if it has one.
+// SpreadForceLeave gossips the force-leave of a failed row, if it has one.
 func (v *View) SpreadForceLeave(ref wire.Ref) {
 	if v.ForcedBy(ref) != "" {
-		v.gossip.Forget(v.table.Name(ref)) // it would take the update for a duplicate of the verdict
+		v.gossip.Forget(v.table.Name(ref)) // it would take the update for a duplicate of the failure
 		u := v.table.Update(ref, v.Now())
 		u.From, u.Cause = v.ForcedBy(ref), wire.Dismissed
 		v.gossip.Disseminate(u)
@@ -83,9 +84,10 @@ func (v *View) SpreadForceLeave(ref wire.Ref) {
 	}
 }
 
-// ForceLeaveDigest returns the digest of the dismissed rows, or 0 if there are
-// none. The hashes of rows leave dismissals out: otherwise each comparison with
-// the first release, which keeps none, would find a difference.
+// ForceLeaveDigest returns the digest of the failed rows with a force-leave, or
+// 0 if there are none. The hashes of rows omit force-leaves: otherwise
+// each comparison with the first release, which keeps none, would find a
+// difference.
 func (v *View) ForceLeaveDigest() (sum uint64) {
 	for ref, d := range v.forceLeaves {
 		if v.ForcedBy(ref) != "" {

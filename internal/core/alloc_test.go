@@ -11,6 +11,7 @@ import (
 	"github.com/swim-go/swim/internal/core/params"
 	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/protocol"
+	"github.com/swim-go/swim/internal/test/coretest"
 	"github.com/swim-go/swim/selector"
 	"github.com/swim-go/swim/wire"
 )
@@ -34,10 +35,10 @@ func newEngine(t testing.TB, name string, n int) *engine {
 	params := params.LAN()
 	params.SyncInterval = 0
 	e.m = core.New(core.Config{
-		Params: params, Name: name, Addr: addr(name), Epoch: 1, Seed: 1,
+		Params: params, Name: name, Addr: coretest.Addr(name), Epoch: 1, Seed: 1,
 		Selector: new(selector.RoundRobin), Disseminator: new(disseminator.Piggyback),
 		MessageSize: e.codec.Size, UpdateSize: e.codec.UpdateSize,
-		PacketBytes: budget, Streams: true, MaxMembers: 1 << 17,
+		PacketBytes: coretest.Budget, Streams: true, MaxMembers: 1 << 17,
 	}, 0)
 	e.receive(step.Path{Addr: "a stream", Stream: true}, e.encode(&wire.Message{
 		Kind: protocol.SyncReply, Seq: 1, Sender: wire.Sender{Name: "m0", Epoch: 1}, Updates: tableOf(n),
@@ -53,7 +54,7 @@ func newEngine(t testing.TB, name string, n int) *engine {
 
 func tableOf(n int) (table []wire.Update) {
 	for i := range n {
-		table = append(table, claim(fmt.Sprint("m", i), 0, wire.Alive, ""))
+		table = append(table, coretest.Update(fmt.Sprint("m", i), 0, wire.Alive, ""))
 	}
 	return table
 }
@@ -112,7 +113,7 @@ func (e *engine) period() {
 	}
 }
 
-var fromM0 = step.Path{Addr: addr("m0")}
+var fromM0 = step.Path{Addr: coretest.Addr("m0")}
 
 func (e *engine) ping() []byte {
 	return e.encode(&wire.Message{Kind: protocol.Ping, Seq: 7, Target: "self", Sender: wire.Sender{Name: "m0", Epoch: 1}})
@@ -182,5 +183,23 @@ func TestAQuietPeriodAllocatesNothing(t *testing.T) {
 	before := e.m.Stats().ProbesAcked
 	if n := testing.AllocsPerRun(300, e.period); n != 0 || e.m.Stats().ProbesAcked != before+301 {
 		t.Errorf("%v allocations in a period; %+v", n, e.m.Stats())
+	}
+}
+
+// A payload in each ping and ack allocates nothing.
+func TestAckPayloadAllocatesNothing(t *testing.T) {
+	e := newEngine(t, "self", 8)
+	e.m.SetAckPayload(e.now, make([]byte, params.MaxAckPayloadBytes))
+	ping := e.encode(&wire.Message{Kind: protocol.Ping, Seq: 7, Target: "self", Sender: wire.Sender{Name: "m1", Epoch: 1}})
+	from := step.Path{Addr: coretest.Addr("m1"), Bytes: len(ping)}
+	if n := testing.AllocsPerRun(100, func() {
+		if e.receive(from, ping) != 1 {
+			t.Fatal("not answered")
+		}
+	}); n != 0 {
+		t.Errorf("%v allocations", n)
+	}
+	if err := e.codec.Decode(&e.reply, e.out); err != nil || len(e.reply.Payload) != params.MaxAckPayloadBytes {
+		t.Errorf("the ack is %+v, %v", e.reply, err)
 	}
 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/internal/sim"
+	"github.com/swim-go/swim/internal/test/coretest"
 	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/wire"
 )
@@ -18,7 +19,7 @@ func TestBlockedNodesAccuseNoOther(t *testing.T) {
 	const size, rounds = 64, 10
 	s := sim.New(1)
 	s.Net.Streams = true
-	clusterOf(t, s, size)
+	coretest.ClusterOf(t, s, size)
 	pings := func() (count uint64) {
 		for _, n := range s.Nodes() {
 			count += n.Sent.ByKind[protocol.Ping]
@@ -44,7 +45,7 @@ func TestBlockedNodesAccuseNoOther(t *testing.T) {
 	}
 	rate := float64(pings()-before) / size / (s.Now() - began).Seconds()
 	t.Logf("each node sends %.2f pings a second", rate)
-	if rate > 8 { // most are the roll calls of the stalled ones
+	if rate > 8 { // most are the sweeps of the stalled ones
 		t.Errorf("each node sends %.2f pings a second", rate)
 	}
 }
@@ -52,11 +53,11 @@ func TestBlockedNodesAccuseNoOther(t *testing.T) {
 // A single member may block the transport of a node that still receives from all
 // others. Its silence counts.
 func TestMemberThatBlocksTheTransportIsSuspected(t *testing.T) {
-	b := newBench(t)
-	b.meet("b", "c", "d")
-	b.m.SetBlocked(true)
-	b.among("c", b.now+10*time.Second)
-	if got := b.state("b"); got != wire.Suspect && got != wire.Failed {
+	b := coretest.New(t)
+	b.Meet("b", "c", "d")
+	b.M.SetBlocked(true)
+	b.Among("c", b.Now+10*time.Second)
+	if got := b.State("b"); got != wire.Suspect && got != wire.Failed {
 		t.Errorf("b is %v after 10 s of silence", got)
 	}
 }

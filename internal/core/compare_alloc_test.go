@@ -11,6 +11,7 @@ import (
 	"github.com/swim-go/swim/internal/core/params"
 	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/protocol"
+	"github.com/swim-go/swim/internal/test/coretest"
 	"github.com/swim-go/swim/selector"
 	"github.com/swim-go/swim/wire"
 )
@@ -25,10 +26,10 @@ func (*silent) Next(*rand.Rand) (wire.Ref, bool) { return 0, false }
 func newComparer(t testing.TB, n int) *engine {
 	e := &engine{t: t, out: make([]byte, 0, 1<<20)}
 	e.m = core.New(core.Config{
-		Params: params.LAN(), Name: "self", Addr: addr("self"), Epoch: 1, Seed: 1,
+		Params: params.LAN(), Name: "self", Addr: coretest.Addr("self"), Epoch: 1, Seed: 1,
 		Selector: new(silent), Disseminator: new(disseminator.Piggyback),
 		MessageSize: e.codec.Size, UpdateSize: e.codec.UpdateSize,
-		PacketBytes: budget, Streams: true, MaxMembers: 1 << 17,
+		PacketBytes: coretest.Budget, Streams: true, MaxMembers: 1 << 17,
 	}, 0)
 	e.receive(step.Path{Addr: "a stream", Stream: true}, e.encode(&wire.Message{
 		Kind: protocol.SyncReply, Seq: 1, Sender: wire.Sender{Name: "m0", Epoch: 1}, Updates: tableOf(n),

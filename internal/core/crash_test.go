@@ -7,6 +7,7 @@ import (
 	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/internal/sim"
+	"github.com/swim-go/swim/internal/test/coretest"
 	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/wire"
 )
@@ -15,24 +16,24 @@ import (
 // others reports it.
 func TestEndedProcessHasFailed(t *testing.T) {
 	for name, c := range map[string]struct {
-		prepare func(b *bench)
+		prepare func(b *coretest.Bench)
 		epoch   uint64
 		want    wire.State
 	}{
-		"ended":           {func(*bench) {}, 1, wire.Failed},
-		"another process": {func(*bench) {}, 2, wire.Alive},
-		"has left":        {func(b *bench) { b.gossip("b", claim("b", 0, wire.Left, "")) }, 1, wire.Left},
-		"this node left":  {func(b *bench) { b.m.Leave(b.now) }, 1, wire.Alive},
-		"isolated":        {func(b *bench) { b.until(20 * time.Second) }, 1, wire.Suspect},
+		"ended":           {func(*coretest.Bench) {}, 1, wire.Failed},
+		"another process": {func(*coretest.Bench) {}, 2, wire.Alive},
+		"has left":        {func(b *coretest.Bench) { b.Gossip("b", coretest.Update("b", 0, wire.Left, "")) }, 1, wire.Left},
+		"this node left":  {func(b *coretest.Bench) { b.M.Leave(b.Now) }, 1, wire.Alive},
+		"isolated":        {func(b *coretest.Bench) { b.Until(20 * time.Second) }, 1, wire.Suspect},
 	} {
-		b := newBench(t)
-		b.meet("b", "c", "d")
+		b := coretest.New(t)
+		b.Meet("b", "c", "d")
 		c.prepare(b)
-		b.m.Ended(b.now, "b", c.epoch)
-		if got, _ := b.m.Member("b"); got.State != c.want {
+		b.M.Ended(b.Now, "b", c.epoch)
+		if got, _ := b.M.Member("b"); got.State != c.want {
 			t.Errorf("%s: the member is %v, want %v", name, got.State, c.want)
 		}
-		if events := b.m.Events(); c.want == wire.Failed && (len(events) != 1 || events[0].Reason != protocol.ProcessEnded || events[0].By != "self") {
+		if events := b.M.Events(); c.want == wire.Failed && (len(events) != 1 || events[0].Reason != protocol.ProcessEnded || events[0].By != "self") {
 			t.Errorf("%s: %+v", name, events)
 		}
 	}
@@ -41,29 +42,29 @@ func TestEndedProcessHasFailed(t *testing.T) {
 // The last member tells only its own user that the others have ended, and takes
 // that back for each one that answers.
 func TestEndOfAllOthersIsPrivate(t *testing.T) {
-	b := newBench(t)
-	b.meet("b", "c")
-	b.m.EndedUnseen(b.now, "b", 1)
-	if len(b.m.Events()) != 0 || b.m.Isolated() {
-		t.Fatalf("one of two has ended: isolated %v, %+v", b.m.Isolated(), b.m.Events())
+	b := coretest.New(t)
+	b.Meet("b", "c")
+	b.M.EndedUnseen(b.Now, "b", 1)
+	if len(b.M.Events()) != 0 || b.M.Isolated() {
+		t.Fatalf("one of two has ended: isolated %v, %+v", b.M.Isolated(), b.M.Events())
 	}
-	b.m.EndedUnseen(b.now, "c", 1)
-	events := b.m.Events()
+	b.M.EndedUnseen(b.Now, "c", 1)
+	events := b.M.Events()
 	if len(events) != 5 || events[0].Kind != step.Isolated || !events[4].Private || events[4].After.State != wire.Failed || events[4].Reason != protocol.PortClosed {
 		t.Errorf("%+v", events)
 	}
-	if b.m.Len() != 1 || b.news.Len() != 0 {
-		t.Errorf("%d live members, %d updates for others", b.m.Len(), b.news.Len())
+	if b.M.Len() != 1 || b.News.Len() != 0 {
+		t.Errorf("%d live members, %d updates for others", b.M.Len(), b.News.Len())
 	}
-	b.until(b.now + 3*time.Second)
-	if !b.m.Isolated() || b.m.Len() != 1 {
-		t.Errorf("later: isolated %v, %d live members", b.m.Isolated(), b.m.Len())
+	b.Until(b.Now + 3*time.Second)
+	if !b.M.Isolated() || b.M.Len() != 1 {
+		t.Errorf("later: isolated %v, %d live members", b.M.Isolated(), b.M.Len())
 	}
 	for i, name := range []string{"b", "c"} {
-		b.answer(name)
-		b.until(b.now + time.Second)
-		if b.m.Isolated() || b.m.Len() != i+2 {
-			t.Errorf("after an answer of %s: isolated %v, %d live members", name, b.m.Isolated(), b.m.Len())
+		b.Answer(name)
+		b.Until(b.Now + time.Second)
+		if b.M.Isolated() || b.M.Len() != i+2 {
+			t.Errorf("after an answer of %s: isolated %v, %d live members", name, b.M.Isolated(), b.M.Len())
 		}
 	}
 }
@@ -74,7 +75,7 @@ func TestNewsOfACrashReachesAll(t *testing.T) {
 	testenv.Slow(t)
 	const size, crashes = 128, 60
 	s := sim.New(1)
-	clusterOf(t, s, size+crashes)
+	coretest.ClusterOf(t, s, size+crashes)
 	for range crashes {
 		nodes := s.Nodes()[:size+crashes]
 		gone := nodes[s.Rand().IntN(len(nodes))]

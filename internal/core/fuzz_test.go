@@ -1,7 +1,6 @@
 package core_test
 
 import (
-	"cmp"
 	"fmt"
 	"math/rand/v2"
 	"testing"
@@ -10,6 +9,7 @@ import (
 	"github.com/swim-go/swim/internal/core"
 	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/protocol"
+	"github.com/swim-go/swim/internal/test/coretest"
 	"github.com/swim-go/swim/selector"
 	"github.com/swim-go/swim/wire"
 )
@@ -19,68 +19,53 @@ const maxFuzzed = 8
 
 // prey returns a Machine with all kinds of pending work: it knows b, c and d,
 // suspects c, has declared e failed, pings b, relays to d, and joins through x.
-func prey(t *testing.T, streams bool) *bench {
-	b := newBench(t, func(c *core.Config) {
+func prey(t *testing.T, streams bool) *coretest.Bench {
+	b := coretest.New(t, func(c *core.Config) {
 		c.Streams, c.MaxMembers, c.Selector = streams, maxFuzzed, new(selector.RoundRobin)
 		c.SyncInterval, c.ForgetAfter = 5*time.Second, 10*time.Second
 	})
-	b.wild, b.private = true, make(map[string]bool)
-	b.meet("b", "c", "d")
-	b.next(protocol.Ping)
-	b.gossip("b", claim("c", 0, wire.Suspect, "b"), claim("e", 3, wire.Failed, "b"))
-	b.receive("b", wire.Message{Kind: protocol.PingReq, Seq: 4, Target: "d"})
-	b.m.Join(b.now, addr("x"))
-	b.collect()
+	b.Wild, b.Private = true, make(map[string]bool)
+	b.Meet("b", "c", "d")
+	b.Next(protocol.Ping)
+	b.Gossip("b", coretest.Update("c", 0, wire.Suspect, "b"), coretest.Update("e", 3, wire.Failed, "b"))
+	b.Receive("b", wire.Message{Kind: protocol.PingReq, Seq: 4, Target: "d"})
+	b.M.Join(b.Now, coretest.Addr("x"))
+	b.Collect()
 	return b
 }
 
 // sane fails if the Machine is in a state that no input may cause.
-func (b *bench) sane(before wire.Member, left bool) {
-	b.t.Helper()
-	if n := len(b.table()); n > maxFuzzed {
-		b.t.Fatalf("%d members, and %d are allowed", n, maxFuzzed)
+func sane(b *coretest.Bench, before wire.Member, left bool) {
+	b.T.Helper()
+	if n := len(b.Table()); n > maxFuzzed {
+		b.T.Fatalf("%d members, and %d are allowed", n, maxFuzzed)
 	}
-	if len(b.packets) > 300 || len(b.events) > 64 {
-		b.t.Fatalf("%d packets and %d events of one input", len(b.packets), len(b.events))
+	if len(b.Packets) > 300 || len(b.Events) > 64 {
+		b.T.Fatalf("%d packets and %d events of one input", len(b.Packets), len(b.Events))
 	}
-	now := b.m.Local()
-	if now.Name != "self" || now.Addr != addr("self") || (now.State == wire.Left) != left || now.State != wire.Alive && now.State != wire.Left {
-		b.t.Fatalf("it holds itself for %+v", now)
+	now := b.M.Local()
+	if now.Name != "self" || now.Addr != coretest.Addr("self") || (now.State == wire.Left) != left || now.State != wire.Alive && now.State != wire.Left {
+		b.T.Fatalf("it holds itself for %+v", now)
 	}
 	if now.Epoch < before.Epoch || now.Epoch == before.Epoch && now.Incarnation < before.Incarnation {
-		b.t.Fatalf("its own incarnation was lowered: %+v after %+v", now, before)
+		b.T.Fatalf("its own incarnation was lowered: %+v after %+v", now, before)
 	}
-	if health := b.m.Health(); health < 0 || health > 8 {
-		b.t.Fatalf("health %d", health)
-	}
-}
-
-// wantOrder fails if a change lowers a belief. It leaves out the states that only the users
-// of this node see: the row of the member has another one, and the next change begins there.
-func (b *bench) wantOrder(e *step.Event) {
-	b.t.Helper()
-	if e.Kind != step.Changed {
-		return
-	}
-	name := cmp.Or(e.After.Name, e.Before.Name)
-	private := e.Private || b.private[name]
-	b.private[name] = e.Private
-	if !private && e.Before.State != 0 && e.After.State != 0 && !wire.Supersedes(&e.After, &e.Before) {
-		b.t.Fatalf("a belief was lowered: %+v", e)
+	if health := b.M.Health(); health < 0 || health > 8 {
+		b.T.Fatalf("health %d", health)
 	}
 }
 
 // FuzzReceive passes arbitrary bytes as packets.
 func FuzzReceive(f *testing.F) {
-	seed := newBench(f)
+	seed := coretest.New(f)
 	claims := []wire.Update{
-		claim("b", 1, wire.Suspect, "c"), claim("self", 0, wire.Failed, "b"), claim("y", 9, wire.Left, ""),
-		epoch2(claim("c", 0, wire.Alive, "")),
+		coretest.Update("b", 1, wire.Suspect, "c"), coretest.Update("self", 0, wire.Failed, "b"), coretest.Update("y", 9, wire.Left, ""),
+		coretest.Epoch2(coretest.Update("c", 0, wire.Alive, "")),
 	}
 	for kind := uint8(1); protocol.ValidKind(kind); kind++ {
 		for _, target := range []string{"self", "d"} {
 			for _, sender := range []string{"b", "c", "self", "z"} {
-				data, err := seed.codec.Append(nil, &wire.Message{
+				data, err := seed.Codec.Append(nil, &wire.Message{
 					Kind: kind, Seq: 4, Target: target, Sender: wire.Sender{Name: sender, Epoch: 1}, Updates: claims, Payload: []byte("p"),
 				})
 				if err != nil {
@@ -94,14 +79,14 @@ func FuzzReceive(f *testing.F) {
 	f.Fuzz(func(t *testing.T, data []byte, stream bool) {
 		b := prey(t, stream)
 		for range 2 {
-			before := b.m.Local()
-			b.receiveBytes(step.Path{Addr: addr("b"), Stream: stream}, append([]byte(nil), data...))
-			b.sane(before, false)
+			before := b.M.Local()
+			b.ReceiveBytes(step.Path{Addr: coretest.Addr("b"), Stream: stream}, append([]byte(nil), data...))
+			sane(b, before, false)
 		}
 		for range 20 {
-			before := b.m.Local()
-			b.until(b.now + time.Second)
-			b.sane(before, false)
+			before := b.M.Local()
+			b.Until(b.Now + time.Second)
+			sane(b, before, false)
 		}
 	})
 }
@@ -124,43 +109,43 @@ func FuzzSequence(f *testing.F) {
 		b := prey(t, p.below(2) == 0)
 		left := false
 		for p.more() {
-			before := b.m.Local()
+			before := b.M.Local()
 			switch p.below(12) {
 			case 0:
-				b.until(b.now + time.Duration(p.below(256))*100*time.Millisecond)
+				b.Until(b.Now + time.Duration(p.below(256))*100*time.Millisecond)
 			case 1:
-				b.until(max(b.m.Deadline(), b.now))
+				b.Until(max(b.M.Deadline(), b.Now))
 			case 2:
-				b.now += time.Duration(p.below(256)) * time.Second // a pause
+				b.Now += time.Duration(p.below(256)) * time.Second // a pause
 			case 3:
-				b.command(p, &left)
+				command(b, p, &left)
 			default:
 				msg, from := p.message(b)
-				b.receiveFrom(from, msg.Sender.Name, msg)
+				b.ReceiveFrom(from, msg.Sender.Name, msg)
 			}
-			b.sane(before, left)
+			sane(b, before, left)
 		}
 	})
 }
 
 // command runs one of the node's commands.
-func (b *bench) command(p *script, left *bool) {
+func command(b *coretest.Bench, p *script, left *bool) {
 	switch p.below(6) {
 	case 0:
-		b.m.SetMeta(b.now, fmt.Sprint("v", p.below(256)))
+		b.M.SetMeta(b.Now, fmt.Sprint("v", p.below(256)))
 	case 1:
-		b.m.Join(b.now, addr(p.name()))
+		b.M.Join(b.Now, coretest.Addr(p.name()))
 	case 2:
-		b.m.Send(b.now, p.name(), []byte("payload"))
+		b.M.Send(b.Now, p.name(), []byte("payload"))
 	case 3:
-		b.m.Unsent(b.now, p.seq(b), step.Dropped)
+		b.M.Unsent(b.Now, p.seq(b), step.Dropped)
 	case 4:
-		b.m.Abandon(b.now, p.seq(b))
+		b.M.Abandon(b.Now, p.seq(b))
 	case 5:
-		b.m.Leave(b.now)
+		b.M.Leave(b.Now)
 		*left = true
 	}
-	b.collect()
+	b.Collect()
 }
 
 // script reads small choices from the fuzzer's bytes.
@@ -182,21 +167,21 @@ func (p *script) name() string {
 }
 
 // seq usually returns a number with a pending request.
-func (p *script) seq(b *bench) uint32 {
-	if n := len(b.packets); n > 0 && p.below(4) > 0 {
-		return b.packets[p.below(n)].Msg.Seq
+func (p *script) seq(b *coretest.Bench) uint32 {
+	if n := len(b.Packets); n > 0 && p.below(4) > 0 {
+		return b.Packets[p.below(n)].Msg.Seq
 	}
 	return uint32(p.below(256))
 }
 
-func (p *script) message(b *bench) (wire.Message, step.Path) {
+func (p *script) message(b *coretest.Bench) (wire.Message, step.Path) {
 	msg := wire.Message{
 		Kind: uint8(1 + p.below(8)), Seq: p.seq(b), Target: p.name(), Cursor: uint32(p.below(20)),
 		Sender: wire.Sender{Name: p.name(), Epoch: uint64(p.below(3)), Incarnation: uint32(p.below(4))},
 	}
 	for range p.below(5) {
-		u := claim(p.name(), uint32(p.below(4)), wire.Alive+wire.State(p.below(4)), p.name())
-		u.Epoch, u.Age, u.Addr = uint64(1+p.below(3)), uint32(p.below(15)), addr(p.name())
+		u := coretest.Update(p.name(), uint32(p.below(4)), wire.Alive+wire.State(p.below(4)), p.name())
+		u.Epoch, u.Age, u.Addr = uint64(1+p.below(3)), uint32(p.below(15)), coretest.Addr(p.name())
 		switch p.below(16) {
 		case 0:
 			u.Incarnation = 1<<32 - 1 - u.Incarnation
@@ -207,5 +192,5 @@ func (p *script) message(b *bench) (wire.Message, step.Path) {
 		}
 		msg.Updates = append(msg.Updates, u)
 	}
-	return msg, step.Path{Addr: addr(p.name()), Stream: p.below(4) == 0}
+	return msg, step.Path{Addr: coretest.Addr(p.name()), Stream: p.below(4) == 0}
 }

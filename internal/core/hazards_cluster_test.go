@@ -8,37 +8,25 @@ import (
 	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/internal/sim"
+	"github.com/swim-go/swim/internal/test/coretest"
 	"github.com/swim-go/swim/wire"
 )
-
-// clusterOf starts n nodes, n0 to n<n-1>, and waits until they agree.
-func clusterOf(t *testing.T, s *sim.Sim, n int) {
-	t.Helper()
-	s.Start("n0")
-	for i := 1; i < n; i++ {
-		s.Join(s.Start(fmt.Sprint("n", i)), "n0")
-		s.Run(s.Now() + 100*time.Millisecond)
-	}
-	if !s.RunUntil(time.Minute, func() bool { return sim.Disagreement(s) == "" }) {
-		t.Fatal(sim.Disagreement(s))
-	}
-}
 
 // Hazard: two members have the same address, as behind a NAT or after the
 // address was assigned again. The live one must not respond for the other one,
 // or that would never be declared failed.
 func TestNoAckForAnotherMemberAtTheAddress(t *testing.T) {
-	b := newBench(t)
-	b.receive("c", wire.Message{Kind: protocol.Ping, Seq: 1, Target: "b"})
-	if len(b.packets) > 0 || b.m.Stats().MessagesMisdirected != 1 {
-		t.Errorf("a ping meant for b is answered with %v", describe(b.packets))
+	b := coretest.New(t)
+	b.Receive("c", wire.Message{Kind: protocol.Ping, Seq: 1, Target: "b"})
+	if len(b.Packets) > 0 || b.M.Stats().MessagesMisdirected != 1 {
+		t.Errorf("a ping meant for b is answered with %v", coretest.Describe(b.Packets))
 	}
-	b.meet("b", "c")
-	ping := b.next(protocol.Ping)
-	b.receive("c", wire.Message{Kind: protocol.Ack, Seq: ping.Msg.Seq, Target: "c"})
-	b.receive("c", wire.Message{Kind: protocol.Ack, Seq: ping.Msg.Seq, Target: "b"}) // not used as a relay yet
-	b.until(ping.at + time.Second)
-	b.want("b", wire.Suspect, 0)
+	b.Meet("b", "c")
+	ping := b.Next(protocol.Ping)
+	b.Receive("c", wire.Message{Kind: protocol.Ack, Seq: ping.Msg.Seq, Target: "c"})
+	b.Receive("c", wire.Message{Kind: protocol.Ack, Seq: ping.Msg.Seq, Target: "b"}) // not used as a relay yet
+	b.Until(ping.At + time.Second)
+	b.Want("b", wire.Suspect, 0)
 }
 
 // Hazard: a member receives nothing, but all others receive its packets. It
@@ -54,7 +42,7 @@ func TestHalfDeafMemberMakesNoStorm(t *testing.T) {
 				failures++
 			}
 		}
-		clusterOf(t, s, n)
+		coretest.ClusterOf(t, s, n)
 		if deaf {
 			s.Net.LossIn = map[string]float64{"n7": 1}
 			for i := range n { // streams are not lost, so they are cut
@@ -112,7 +100,7 @@ func TestCorrectionsDoNotAnswerEachOther(t *testing.T) {
 		},
 	} {
 		s := sim.New(1)
-		clusterOf(t, s, 2)
+		coretest.ClusterOf(t, s, 2)
 		s.Net.Duplicate = 1
 		before := sentBy(s)
 		set(s, s.Node("n0"), s.Node("n1"))
@@ -148,7 +136,7 @@ func TestSyncsConfirmNothing(t *testing.T) {
 				at = s.Now()
 			}
 		}
-		clusterOf(t, s, 8)
+		coretest.ClusterOf(t, s, 8)
 		began := s.Now()
 		u := wire.Update{Member: s.Node("n3").M.Local(), From: "n1"}
 		u.State = wire.Suspect
@@ -170,7 +158,7 @@ func TestTombstonesEnd(t *testing.T) {
 	s := sim.New(2)
 	s.Params.ForgetAfter = 20 * time.Second
 	s.Params.SyncInterval = time.Second // sends all that it can
-	clusterOf(t, s, 12)
+	coretest.ClusterOf(t, s, 12)
 	n := s.Node("n5")
 	alive := n.M.Local()
 	s.Crash(n)
@@ -221,53 +209,53 @@ func TestTombstonesEnd(t *testing.T) {
 // members that responded become suspect. The node reads first. Here the Machine
 // accepts late responses, and sends one probe, not one for each missed period.
 func TestPauseRaisesNoSuspicion(t *testing.T) {
-	b := newBench(t)
-	b.meet("b", "c", "d", "e")
-	ping := b.next(protocol.Ping)
-	b.gossip("c", claim("d", 0, wire.Suspect, "c"))
-	b.until(ping.at + 600*time.Millisecond) // the relays were requested, the suspicion is due next
-	b.now = ping.at + time.Minute           // a pause
-	b.ack(ping.Packet)                      // the waiting packet is read
-	b.gossip("d", claim("d", 1, wire.Alive, ""))
-	probes := b.m.Stats().Probes
-	all := b.until(b.now)
-	if s := b.m.Stats(); s.ProbesAcked != 1 || s.ProbesFailed != 0 || s.SuspicionsExpired != 0 {
+	b := coretest.New(t)
+	b.Meet("b", "c", "d", "e")
+	ping := b.Next(protocol.Ping)
+	b.Gossip("c", coretest.Update("d", 0, wire.Suspect, "c"))
+	b.Until(ping.At + 600*time.Millisecond) // the relays were requested, the suspicion is due next
+	b.Now = ping.At + time.Minute           // a pause
+	b.Ack(ping.Packet)                      // the waiting packet is read
+	b.Gossip("d", coretest.Update("d", 1, wire.Alive, ""))
+	probes := b.M.Stats().Probes
+	all := b.Until(b.Now)
+	if s := b.M.Stats(); s.ProbesAcked != 1 || s.ProbesFailed != 0 || s.SuspicionsExpired != 0 {
 		t.Errorf("%+v", s)
 	}
 	for _, name := range []string{"b", "c", "d", "e"} {
-		if b.state(name) != wire.Alive {
-			t.Errorf("%s is held for %v", name, b.state(name))
+		if b.State(name) != wire.Alive {
+			t.Errorf("%s is held for %v", name, b.State(name))
 		}
 	}
-	if started := b.m.Stats().Probes - probes; started != 1 {
-		t.Errorf("%d probes at once: %v", started, describe(plain(all)))
+	if started := b.M.Stats().Probes - probes; started != 1 {
+		t.Errorf("%d probes at once: %v", started, coretest.Describe(coretest.Plain(all)))
 	}
-	next := b.next(protocol.PingReq)
-	if next.at < b.now || b.m.Stats().Probes-probes != 1 {
-		t.Errorf("%d probes before the next timeout", b.m.Stats().Probes-probes)
+	next := b.Next(protocol.PingReq)
+	if next.At < b.Now || b.M.Stats().Probes-probes != 1 {
+		t.Errorf("%d probes before the next timeout", b.M.Stats().Probes-probes)
 	}
 }
 
 // Hazard: a departure and a return arrive in the wrong order. The epoch, then
 // the incarnation decides, in any order.
 func TestOrderOfLeaveAndJoinDoesNotMatter(t *testing.T) {
-	left := claim("b", 1, wire.Left, "")
-	back := epoch2(claim("b", 0, wire.Alive, ""))
-	leftAgain := epoch2(claim("b", 1, wire.Left, ""))
+	left := coretest.Update("b", 1, wire.Left, "")
+	back := coretest.Epoch2(coretest.Update("b", 0, wire.Alive, ""))
+	leftAgain := coretest.Epoch2(coretest.Update("b", 1, wire.Left, ""))
 	for want, claims := range map[wire.Update][]wire.Update{
 		back:      {left, back},
 		leftAgain: {left, back, leftAgain},
-		left:      {claim("b", 0, wire.Alive, ""), left},
+		left:      {coretest.Update("b", 0, wire.Alive, ""), left},
 	} {
 		for first := range claims {
-			b := newBench(t)
+			b := coretest.New(t)
 			for i := range claims {
-				b.gossip("c", claims[(first+i)%len(claims)])
+				b.Gossip("c", claims[(first+i)%len(claims)])
 			}
 			for i := range claims {
-				b.gossip("c", claims[len(claims)-1-i])
+				b.Gossip("c", claims[len(claims)-1-i])
 			}
-			if m := b.held("b"); m != want.Member {
+			if m := b.Held("b"); m != want.Member {
 				t.Errorf("beginning with %+v: %+v, want %+v", claims[first], m, want.Member)
 			}
 		}

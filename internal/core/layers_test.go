@@ -8,6 +8,7 @@ import (
 
 	"github.com/swim-go/swim/internal/core"
 	"github.com/swim-go/swim/internal/protocol"
+	"github.com/swim-go/swim/internal/test/coretest"
 	"github.com/swim-go/swim/wire"
 )
 
@@ -17,22 +18,22 @@ import (
 // The Machine keeps no reference to a packet: neither updates, nor accusers,
 // nor targets.
 func TestNoViewIsKept(t *testing.T) {
-	b := newBench(t)
-	b.meet("b", "c", "d")
+	b := coretest.New(t)
+	b.Meet("b", "c", "d")
 	for _, kind := range []uint8{protocol.Ping, protocol.PingReq, protocol.Ack, protocol.Nack, protocol.Gossip, protocol.User} {
-		b.receive("a "+protocol.KindName(kind), wire.Message{
+		b.Receive("a "+protocol.KindName(kind), wire.Message{
 			Kind: kind, Seq: 1, Target: "b", Payload: []byte("payload"),
 			Updates: []wire.Update{
-				claim("b", 0, wire.Suspect, "first accuser in a "+protocol.KindName(kind)),
-				claim("b", 0, wire.Suspect, "second accuser in a "+protocol.KindName(kind)),
-				claim("of a "+protocol.KindName(kind), 0, wire.Failed, "accuser in a "+protocol.KindName(kind)),
-				claim("self", 0, wire.Suspect, "its accuser"),
+				coretest.Update("b", 0, wire.Suspect, "first accuser in a "+protocol.KindName(kind)),
+				coretest.Update("b", 0, wire.Suspect, "second accuser in a "+protocol.KindName(kind)),
+				coretest.Update("of a "+protocol.KindName(kind), 0, wire.Failed, "accuser in a "+protocol.KindName(kind)),
+				coretest.Update("self", 0, wire.Suspect, "its accuser"),
 			},
 		})
 	}
-	b.receive("", wire.Message{Kind: protocol.Gossip, Sender: wire.Sender{Name: "self", Epoch: 2}})
-	b.among("d", 2*time.Minute) // all that it keeps is sent by then
-	if s := b.m.Stats(); s.ClaimsApplied < 10 || s.SuspicionsExpired < 1 || s.Refutations < 1 {
+	b.Receive("", wire.Message{Kind: protocol.Gossip, Sender: wire.Sender{Name: "self", Epoch: 2}})
+	b.Among("d", 2*time.Minute) // all that it keeps is sent by then
+	if s := b.M.Stats(); s.ClaimsApplied < 10 || s.SuspicionsExpired < 1 || s.Refutations < 1 {
 		t.Errorf("%+v", s)
 	}
 }
@@ -47,10 +48,10 @@ func (mute) Len() int                                          { return 1 }
 
 // Empty gossip is not sent.
 func TestNoEmptyGossip(t *testing.T) {
-	b := newBench(t, func(c *core.Config) { c.Disseminator = mute{} })
-	b.meet("b", "c")
+	b := coretest.New(t, func(c *core.Config) { c.Disseminator = mute{} })
+	b.Meet("b", "c")
 	told := 0
-	for _, p := range of(protocol.Gossip, plain(b.until(10*time.Second))) {
+	for _, p := range coretest.Of(protocol.Gossip, coretest.Plain(b.Until(10*time.Second))) {
 		if told++; len(p.Msg.Updates) == 0 {
 			t.Errorf("gossip to %s without a claim", p.To)
 		}
@@ -79,14 +80,14 @@ func (l *liar) Pick(dst []wire.Ref, n int, _ wire.Purpose, except wire.Ref, rng 
 // no more than requested.
 func TestLyingSelector(t *testing.T) {
 	l := &liar{refs: []wire.Ref{wire.Self, -1, 1, 2, 3, 99, 1 << 30, -1 << 31}}
-	b := newBench(t, func(c *core.Config) { c.Selector, c.ReconnectInterval = l, 0 })
-	b.meet("b", "c", "d") // 1, 2 and 3
-	b.gossip("b", proved(claim("d", 0, wire.Failed, "b")))
-	b.gossip("c", claim("self", 5, wire.Suspect, "b"))
-	all := b.until(time.Minute)
+	b := coretest.New(t, func(c *core.Config) { c.Selector, c.ReconnectInterval = l, 0 })
+	b.Meet("b", "c", "d") // 1, 2 and 3
+	b.Gossip("b", coretest.Proved(coretest.Update("d", 0, wire.Failed, "b")))
+	b.Gossip("c", coretest.Update("self", 5, wire.Suspect, "b"))
+	all := b.Until(time.Minute)
 	asked := map[uint32]int{}
 	for _, s := range all {
-		if s.To != addr("b") && s.To != addr("c") {
+		if s.To != coretest.Addr("b") && s.To != coretest.Addr("c") {
 			t.Fatalf("%v to %s", protocol.KindName(s.Msg.Kind), s.To)
 		}
 		if s.Msg.Kind == protocol.PingReq {
@@ -98,29 +99,29 @@ func TestLyingSelector(t *testing.T) {
 			t.Errorf("%d relays for one probe", n)
 		}
 	}
-	if s := b.m.Stats(); s.SelectorFaults == 0 || s.Probes == 0 || len(asked) == 0 {
+	if s := b.M.Stats(); s.SelectorFaults == 0 || s.Probes == 0 || len(asked) == 0 {
 		t.Errorf("%+v", s)
 	}
 }
 
 // A row that fits into no packet is skipped, and the pages after it are sent.
 func TestPagesPassOverWhatFitsNone(t *testing.T) {
-	b := newBench(t, packetsOnly)
-	large := claim("large", 0, wire.Alive, "")
+	b := coretest.New(t, coretest.PacketsOnly)
+	large := coretest.Update("large", 0, wire.Alive, "")
 	large.Meta = strings.Repeat("m", 2000)
-	b.meet("b")
-	b.gossip("b", large)
-	b.meet("c")
-	b.receive("b", wire.Message{Kind: protocol.Sync, Seq: 1})
-	if u := b.only(protocol.SyncReply).Msg; len(u.Updates) != 3 || u.Cursor != 0 || u.Updates[2].Name != "c" {
+	b.Meet("b")
+	b.Gossip("b", large)
+	b.Meet("c")
+	b.Receive("b", wire.Message{Kind: protocol.Sync, Seq: 1})
+	if u := b.Only(protocol.SyncReply).Msg; len(u.Updates) != 3 || u.Cursor != 0 || u.Updates[2].Name != "c" {
 		t.Errorf("%+v", u)
 	}
-	if got := b.m.Stats().ClaimsOversized; got != 2 { // as gossip, and in the page
+	if got := b.M.Stats().ClaimsOversized; got != 2 { // as gossip, and in the page
 		t.Errorf("%d counted", got)
 	}
 	// A correction without space for its update is not sent either.
-	b.receive("large", wire.Message{Kind: protocol.Gossip, Sender: wire.Sender{Name: "large", Epoch: 0}})
-	if len(b.packets) > 0 {
-		t.Errorf("%v", describe(b.packets))
+	b.Receive("large", wire.Message{Kind: protocol.Gossip, Sender: wire.Sender{Name: "large", Epoch: 0}})
+	if len(b.Packets) > 0 {
+		t.Errorf("%v", coretest.Describe(b.Packets))
 	}
 }

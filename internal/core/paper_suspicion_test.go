@@ -9,6 +9,7 @@ import (
 	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/internal/sim"
+	"github.com/swim-go/swim/internal/test/coretest"
 	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/selector"
 	"github.com/swim-go/swim/wire"
@@ -17,19 +18,19 @@ import (
 // SWIM 4.2: after a failed probe the member is suspect, not failed yet. The
 // suspicion is gossiped with the name of the accuser.
 func TestPaper42FailedProbeSuspects(t *testing.T) {
-	b := newBench(t)
-	b.meet("b", "c", "d")
-	name := b.suspectByProbe()
-	b.want(name, wire.Suspect, 0)
-	if len(b.events) != 1 || b.events[0].Kind != step.Changed || b.events[0].Reason != protocol.ProbeFailed || b.events[0].By != "self" {
-		t.Errorf("events %+v", b.events)
+	b := coretest.New(t)
+	b.Meet("b", "c", "d")
+	name := b.SuspectByProbe()
+	b.Want(name, wire.Suspect, 0)
+	if len(b.Events) != 1 || b.Events[0].Kind != step.Changed || b.Events[0].Reason != protocol.ProbeFailed || b.Events[0].By != "self" {
+		t.Errorf("events %+v", b.Events)
 	}
-	claims := about(name, b.packets)
+	claims := coretest.About(name, b.Packets)
 	if len(claims) == 0 {
 		t.Fatal("nobody is told")
 	}
 	for _, u := range claims {
-		if u != unanswered(claim(name, 0, wire.Suspect, "self")) {
+		if u != coretest.Unanswered(coretest.Update(name, 0, wire.Suspect, "self")) {
 			t.Errorf("claimed %+v", u)
 		}
 	}
@@ -38,27 +39,27 @@ func TestPaper42FailedProbeSuspects(t *testing.T) {
 // SWIM 4.2: a suspicion that is not refuted in time becomes a failure. That is
 // gossiped too, and the member gets no more probes.
 func TestPaper42SuspicionExpires(t *testing.T) {
-	b := newBench(t, func(c *core.Config) { c.Confirmations, c.ReconnectInterval = 0, 0 })
-	b.meet("b", "c", "d")
-	b.gossip("c", claim("b", 3, wire.Suspect, "c"))
+	b := coretest.New(t, func(c *core.Config) { c.Confirmations, c.ReconnectInterval = 0, 0 })
+	b.Meet("b", "c", "d")
+	b.Gossip("c", coretest.Update("b", 3, wire.Suspect, "c"))
 	// 200 ms·(log2 4 + 5), and 0.7 to 1.05 s because c is the accuser.
-	if got := b.failedAfter("b"); got < 2100*time.Millisecond || got > 2450*time.Millisecond {
+	if got := failedAfter(b, "b"); got < 2100*time.Millisecond || got > 2450*time.Millisecond {
 		t.Errorf("failed after %v", got)
 	}
-	b.want("b", wire.Failed, 3)
-	if len(b.events) != 1 || b.events[0].Reason != protocol.Expired || b.events[0].After.State != wire.Failed {
-		t.Errorf("events %+v", b.events)
+	b.Want("b", wire.Failed, 3)
+	if len(b.Events) != 1 || b.Events[0].Reason != protocol.Expired || b.Events[0].After.State != wire.Failed {
+		t.Errorf("events %+v", b.Events)
 	}
-	all := b.until(20 * time.Second)
+	all := b.Until(20 * time.Second)
 	told := false
-	for _, u := range about("b", plain(all)) {
+	for _, u := range coretest.About("b", coretest.Plain(all)) {
 		told = told || u.State == wire.Failed && u.Incarnation == 3
 	}
 	if !told {
 		t.Error("nobody is told of the failure")
 	}
-	for _, p := range of(protocol.Ping, plain(all)) {
-		if p.To == addr("b") {
+	for _, p := range coretest.Of(protocol.Ping, coretest.Plain(all)) {
+		if p.To == coretest.Addr("b") {
 			t.Fatal("the failed is pinged")
 		}
 	}
@@ -69,24 +70,24 @@ func TestPaper42SuspicionExpires(t *testing.T) {
 // latter gossips an Alive. It would lose against the Suspect with the same
 // incarnation.)
 func TestPaper42OnlyTheSubjectRefutes(t *testing.T) {
-	b := newBench(t)
-	b.meet("b", "c", "d")
-	b.gossip("c", claim("b", 3, wire.Suspect, "c"))
-	ping := b.next(protocol.Ping)
-	if ping.To != addr("b") {
+	b := coretest.New(t)
+	b.Meet("b", "c", "d")
+	b.Gossip("c", coretest.Update("b", 3, wire.Suspect, "c"))
+	ping := b.Next(protocol.Ping)
+	if ping.To != coretest.Addr("b") {
 		t.Fatalf("probes %s", ping.To)
 	}
-	b.receive("b", wire.Message{Kind: protocol.Ack, Seq: ping.Msg.Seq, Target: "b", Sender: wire.Sender{Name: "b", Epoch: 1, Incarnation: 3}})
-	b.want("b", wire.Suspect, 3)
-	b.gossip("d", claim("b", 3, wire.Alive, ""))
-	b.want("b", wire.Suspect, 3)
-	b.gossip("d", claim("b", 4, wire.Alive, ""))
-	b.want("b", wire.Alive, 4)
-	if e := b.events[0]; e.Reason != protocol.Refuted {
+	b.Receive("b", wire.Message{Kind: protocol.Ack, Seq: ping.Msg.Seq, Target: "b", Sender: wire.Sender{Name: "b", Epoch: 1, Incarnation: 3}})
+	b.Want("b", wire.Suspect, 3)
+	b.Gossip("d", coretest.Update("b", 3, wire.Alive, ""))
+	b.Want("b", wire.Suspect, 3)
+	b.Gossip("d", coretest.Update("b", 4, wire.Alive, ""))
+	b.Want("b", wire.Alive, 4)
+	if e := b.Events[0]; e.Reason != protocol.Refuted {
 		t.Errorf("reason %v", e.Reason)
 	}
-	b.until(time.Hour / 2) // the suspicion has ended
-	for _, e := range b.events {
+	b.Until(time.Hour / 2) // the suspicion has ended
+	for _, e := range b.Events {
 		t.Logf("%+v", e)
 	}
 }
@@ -96,24 +97,24 @@ func TestPaper42OnlyTheSubjectRefutes(t *testing.T) {
 func TestPaper42Refutation(t *testing.T) {
 	for _, accused := range []uint32{0, 5, 1 << 20} {
 		for _, state := range []wire.State{wire.Suspect, wire.Failed} {
-			b := newBench(t)
-			b.meet("b", "c", "d")
-			b.gossip("c", claim("self", accused, state, "d"))
-			b.want("self", wire.Alive, accused+1)
-			if state == wire.Failed && len(b.events) > 0 && b.events[0].Kind == step.DeclaredFailed {
-				b.events = b.events[1:] // it is told of the verdict too
+			b := coretest.New(t)
+			b.Meet("b", "c", "d")
+			b.Gossip("c", coretest.Update("self", accused, state, "d"))
+			b.Want("self", wire.Alive, accused+1)
+			if state == wire.Failed && len(b.Events) > 0 && b.Events[0].Kind == step.DeclaredFailed {
+				b.Events = b.Events[1:] // it is told of the verdict too
 			}
-			if len(b.events) != 1 || b.events[0].Kind != step.LocalChanged || b.events[0].Reason != protocol.Refuted || b.events[0].After.Incarnation != accused+1 {
-				t.Errorf("the accused tells its owner %+v, want its new incarnation", b.events)
+			if len(b.Events) != 1 || b.Events[0].Kind != step.LocalChanged || b.Events[0].Reason != protocol.Refuted || b.Events[0].After.Incarnation != accused+1 {
+				t.Errorf("the accused tells its owner %+v, want its new incarnation", b.Events)
 			}
-			claims := about("self", plain(b.until(time.Second)))
-			if len(claims) == 0 || claims[0] != claim("self", accused+1, wire.Alive, "") {
+			claims := coretest.About("self", coretest.Plain(b.Until(time.Second)))
+			if len(claims) == 0 || claims[0] != coretest.Update("self", accused+1, wire.Alive, "") {
 				t.Errorf("%v at %d is answered with %+v", state, accused, claims)
 			}
 			// It needs no second refutation.
-			b.gossip("c", claim("self", accused, state, "d"))
-			b.want("self", wire.Alive, accused+1)
-			if n := b.m.Stats().Refutations; n != 1 {
+			b.Gossip("c", coretest.Update("self", accused, state, "d"))
+			b.Want("self", wire.Alive, accused+1)
+			if n := b.M.Stats().Refutations; n != 1 {
 				t.Errorf("%d refutations", n)
 			}
 		}
@@ -140,19 +141,19 @@ func TestPaper42Overrides(t *testing.T) {
 		{wire.Failed, wire.Failed, no, no, yes, "never", "the evidence is raised"},
 	} {
 		for i, want := range []bool{rule.at4, rule.at5, rule.at6} {
-			b := newBench(t)
-			b.meet("c")
-			b.gossip("c", claim("b", 5, rule.held, "c"))
-			b.want("b", rule.held, 5)
-			before := b.m.Stats().ClaimsApplied
+			b := coretest.New(t)
+			b.Meet("c")
+			b.Gossip("c", coretest.Update("b", 5, rule.held, "c"))
+			b.Want("b", rule.held, 5)
+			before := b.M.Stats().ClaimsApplied
 			incarnation := uint32(4 + i)
-			b.gossip("c", proved(claim("b", incarnation, rule.claimed, "c")))
+			b.Gossip("c", coretest.Proved(coretest.Update("b", incarnation, rule.claimed, "c")))
 			if want {
-				b.wantRow("b", rule.claimed, incarnation)
+				b.WantRow("b", rule.claimed, incarnation)
 			} else {
-				b.want("b", rule.held, 5)
+				b.Want("b", rule.held, 5)
 			}
-			if got := b.m.Stats().ClaimsApplied-before == 1; got != want {
+			if got := b.M.Stats().ClaimsApplied-before == 1; got != want {
 				t.Errorf("%v{%d} over %v{5}: %v, want %v (SWIM: %s; %s)", rule.claimed, incarnation, rule.held, got, want, rule.paper, rule.differs)
 			}
 		}

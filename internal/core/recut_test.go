@@ -8,6 +8,7 @@ import (
 
 	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/sim"
+	"github.com/swim-go/swim/internal/test/coretest"
 	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/wire"
 )
@@ -21,7 +22,7 @@ func TestRepeatedCuts(t *testing.T) {
 		for _, seed := range testenv.Seeds(5, 20) {
 			t.Run(fmt.Sprint(test.size, test.side, seed), func(t *testing.T) {
 				s := sim.New(seed)
-				clusterOf(t, s, test.size)
+				coretest.ClusterOf(t, s, test.size)
 				var side []string
 				for _, n := range s.Nodes()[:test.side] {
 					side = append(side, n.Name)
@@ -78,7 +79,7 @@ func TestVerdictsDoNotCrossACut(t *testing.T) {
 		for seed := range uint64(cuts) {
 			s := sim.New(seed)
 			s.Net.Streams = true
-			clusterOf(t, s, test.size)
+			coretest.ClusterOf(t, s, test.size)
 			s.Run(s.Now() + 10*time.Second)
 			var side []string
 			for _, n := range s.Nodes()[:test.side] {

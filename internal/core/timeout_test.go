@@ -5,16 +5,17 @@ import (
 	"time"
 
 	"github.com/swim-go/swim/internal/protocol"
+	"github.com/swim-go/swim/internal/test/coretest"
 	"github.com/swim-go/swim/wire"
 )
 
 // practise acks probes of b, the only member, after the given delays.
-func (b *bench) practise(delays ...time.Duration) {
-	b.t.Helper()
+func practise(b *coretest.Bench, delays ...time.Duration) {
+	b.T.Helper()
 	for _, d := range delays {
-		ping := b.next(protocol.Ping)
-		b.until(ping.at + d)
-		b.ack(ping.Packet)
+		ping := b.Next(protocol.Ping)
+		b.Until(ping.At + d)
+		b.Ack(ping.Packet)
 	}
 }
 
@@ -42,24 +43,24 @@ func TestRoundTripSetsTheTimeout(t *testing.T) {
 		{"400 ms: the ceiling", repeat(400*ms, 20), 500 * ms, 500 * ms},
 		{"now 10 ms, now 110 ms", repeatPair(10*ms, 110*ms, 20), 500 * ms, 500 * ms},
 	} {
-		b := newBench(t)
-		b.meet("b")
-		b.practise(test.delays...)
-		b.meet("c", "d")
-		ping := b.next(protocol.Ping)
+		b := coretest.New(t)
+		b.Meet("b")
+		practise(b, test.delays...)
+		b.Meet("c", "d")
+		ping := b.Next(protocol.Ping)
 		for ping.Msg.Target != "b" {
-			b.ack(ping.Packet)
-			ping = b.next(protocol.Ping)
+			b.Ack(ping.Packet)
+			ping = b.Next(protocol.Ping)
 		}
-		relays := b.next(protocol.PingReq)
-		if waited := relays.at - ping.at; waited < test.from || waited > test.to {
+		relays := b.Next(protocol.PingReq)
+		if waited := relays.At - ping.At; waited < test.from || waited > test.to {
 			t.Errorf("%s: relays are asked after %v, want %v to %v", test.what, waited, test.from, test.to)
 		}
-		for b.state("b") == wire.Alive {
-			b.until(b.m.Deadline())
+		for b.State("b") == wire.Alive {
+			b.Until(b.M.Deadline())
 		}
-		if want := relays.at + 500*ms; b.now != want {
-			t.Errorf("%s: the verdict falls %v after the relays were asked, want %v", test.what, b.now-relays.at, want-relays.at)
+		if want := relays.At + 500*ms; b.Now != want {
+			t.Errorf("%s: the verdict falls %v after the relays were asked, want %v", test.what, b.Now-relays.At, want-relays.At)
 		}
 	}
 }
@@ -73,24 +74,26 @@ func repeatPair(a, b time.Duration, n int) (all []time.Duration) {
 
 // The response of a relay or over a stream does not change the round-trip time.
 func TestRoundTripIsTheMembersOwn(t *testing.T) {
-	for what, answer := range map[string]func(b *bench, seq uint32){
-		"a relay":  func(b *bench, seq uint32) { b.receive("c", wire.Message{Kind: protocol.Ack, Seq: seq, Target: "b"}) },
+	for what, answer := range map[string]func(b *coretest.Bench, seq uint32){
+		"a relay": func(b *coretest.Bench, seq uint32) {
+			b.Receive("c", wire.Message{Kind: protocol.Ack, Seq: seq, Target: "b"})
+		},
 		"a stream": ackByStream,
 	} {
-		b := newBench(t)
-		b.meet("b")
-		b.practise(repeat(time.Millisecond, 20)...)
-		b.meet("c")
-		ping := b.next(protocol.Ping)
+		b := coretest.New(t)
+		b.Meet("b")
+		practise(b, repeat(time.Millisecond, 20)...)
+		b.Meet("c")
+		ping := b.Next(protocol.Ping)
 		for ping.Msg.Target != "b" {
-			b.ack(ping.Packet)
-			ping = b.next(protocol.Ping)
+			b.Ack(ping.Packet)
+			ping = b.Next(protocol.Ping)
 		}
-		b.until(ping.at + 400*time.Millisecond)
+		b.Until(ping.At + 400*time.Millisecond)
 		answer(b, ping.Msg.Seq)
-		b.ack(b.next(protocol.Ping).Packet) // of c
-		ping = b.next(protocol.Ping)
-		if waited := b.next(protocol.PingReq).at - ping.at; ping.Msg.Target != "b" || waited != 100*time.Millisecond {
+		b.Ack(b.Next(protocol.Ping).Packet) // of c
+		ping = b.Next(protocol.Ping)
+		if waited := b.Next(protocol.PingReq).At - ping.At; ping.Msg.Target != "b" || waited != 100*time.Millisecond {
 			t.Errorf("after an answer by %s %s is waited for %v", what, ping.Msg.Target, waited)
 		}
 	}
@@ -98,19 +101,19 @@ func TestRoundTripIsTheMembersOwn(t *testing.T) {
 
 // A member that has moved gets the full timeout.
 func TestRoundTripEndsWithTheAddress(t *testing.T) {
-	b := newBench(t)
-	b.meet("b")
-	b.practise(repeat(time.Millisecond, 5)...)
-	meta := claim("b", 1, wire.Alive, "")
+	b := coretest.New(t)
+	b.Meet("b")
+	practise(b, repeat(time.Millisecond, 5)...)
+	meta := coretest.Update("b", 1, wire.Alive, "")
 	meta.Meta = "other"
-	b.gossip("b", meta)
-	if _, _, known := b.m.RoundTrip("b"); !known {
+	b.Gossip("b", meta)
+	if _, _, known := b.M.RoundTrip("b"); !known {
 		t.Error("a change of metadata ends it")
 	}
-	moved := claim("b", 2, wire.Alive, "")
+	moved := coretest.Update("b", 2, wire.Alive, "")
 	moved.Addr = "elsewhere"
-	b.gossip("b", moved)
-	if d, _, known := b.m.RoundTrip("b"); known {
+	b.Gossip("b", moved)
+	if d, _, known := b.M.RoundTrip("b"); known {
 		t.Errorf("at its new address it is taken to answer within %v", d)
 	}
 }

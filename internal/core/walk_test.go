@@ -15,6 +15,7 @@ import (
 	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/internal/sim"
+	"github.com/swim-go/swim/internal/test/coretest"
 	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/selector"
 	"github.com/swim-go/swim/wire"
@@ -197,10 +198,10 @@ func (w *walk) start(x *walker) {
 	x.up, x.leaving, x.left, x.joins = true, false, false, make(map[uint32]time.Duration)
 	w.logf("%s starts", x.name)
 	x.m = core.New(core.Config{
-		Params: params.LAN(), Name: x.name, Addr: addr(x.name), Epoch: uint64(w.now), Seed: w.rng.Uint64(), Rollbacks: true,
+		Params: params.LAN(), Name: x.name, Addr: coretest.Addr(x.name), Epoch: uint64(w.now), Seed: w.rng.Uint64(), Rollbacks: true,
 		Selector: new(selector.RoundRobin), Disseminator: new(disseminator.Piggyback),
 		MessageSize: w.codec.Size, UpdateSize: w.codec.UpdateSize,
-		PacketBytes: budget, Streams: w.streams, MaxMembers: 16,
+		PacketBytes: coretest.Budget, Streams: w.streams, MaxMembers: 16,
 	}, w.now)
 	w.collect(x, false)
 	if w.rng.IntN(4) > 0 {
@@ -216,7 +217,7 @@ func (w *walk) stop(x *walker) {
 func (w *walk) join(x *walker) {
 	seed := w.machines[w.rng.IntN(len(w.machines))]
 	w.logf("%s joins %s", x.name, seed.name)
-	x.joins[x.m.Join(w.now, addr(seed.name))] = w.now
+	x.joins[x.m.Join(w.now, coretest.Addr(seed.name))] = w.now
 	w.collect(x, false)
 }
 
@@ -261,7 +262,7 @@ func (w *walk) deliver(i int) {
 	}
 	w.logf("%s receives %v of %s", to.name, msg.Kind, l.from.name)
 	before := len(w.flight)
-	to.m.Receive(w.now, step.Path{Addr: addr(l.from.name), Stream: l.stream, Bytes: len(l.data)}, &msg)
+	to.m.Receive(w.now, step.Path{Addr: coretest.Addr(l.from.name), Stream: l.stream, Bytes: len(l.data)}, &msg)
 	w.collect(to, false)
 	if l.stream && !l.response {
 		w.answer(l, before)
@@ -337,8 +338,8 @@ func (w *walk) collect(x *walker, ticked bool) {
 	}
 	for _, p := range x.m.Packets() {
 		w.checker.Rate(x.name, w.now)
-		w.checker.Packet(x.name, &p, budget, w.codec.Size(p.Msg))
-		i := slices.IndexFunc(w.machines, func(to *walker) bool { return addr(to.name) == p.To })
+		w.checker.Packet(x.name, &p, coretest.Budget, w.codec.Size(p.Msg))
+		i := slices.IndexFunc(w.machines, func(to *walker) bool { return coretest.Addr(to.name) == p.To })
 		data, err := w.codec.Append(nil, p.Msg)
 		if i < 0 || err != nil {
 			w.fail("%s sends %v to %q: %v", x.name, p.Msg.Kind, p.To, err)

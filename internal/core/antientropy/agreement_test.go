@@ -1,0 +1,133 @@
+package antientropy_test
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/swim-go/swim/internal/protocol"
+	"github.com/swim-go/swim/internal/sim"
+	"github.com/swim-go/swim/internal/test/coretest"
+	"github.com/swim-go/swim/wire"
+)
+
+// ackWithDigest acks the next probe with the local digest or another one, and returns
+// the name of the target.
+func ackWithDigest(b *coretest.Bench, agreeing bool) string {
+	b.T.Helper()
+	for end := b.Now + 5*time.Second; b.Now < end; {
+		for _, s := range b.Until(b.Now + 10*time.Millisecond) {
+			if s.Msg.Kind != protocol.Ping {
+				continue
+			}
+			digest := s.Msg.Cursor
+			if !agreeing {
+				digest++
+			}
+			b.Receive(s.Msg.Target, wire.Message{Kind: protocol.Ack, Seq: s.Msg.Seq, Target: s.Msg.Target, Cursor: digest})
+			return s.Msg.Target
+		}
+	}
+	b.T.Fatal("nobody is probed")
+	return ""
+}
+
+func TestAgreementTakesThreeInARow(t *testing.T) {
+	b := coretest.New(t)
+	if !b.M.Agrees() {
+		t.Error("alone it does not agree with itself")
+	}
+	b.Meet("b", "c", "d", "e")
+	for _, step := range []struct{ answer, agrees bool }{
+		{true, false},
+		{true, false},
+		{false, false},
+		{true, false},
+		{true, false},
+		{true, true},
+		{true, true},
+		{false, false},
+		{true, false},
+		{true, false},
+		{true, true},
+	} {
+		identity := ackWithDigest(b, step.answer)
+		if got := b.M.Agrees(); got != step.agrees {
+			t.Fatalf("after %s answered %v it agrees: %v", identity, step.answer, got)
+		}
+	}
+	b.Meet("f")
+	if b.M.Agrees() {
+		t.Error("they agreed with a view that it has no more")
+	}
+}
+
+// Three different members have to agree, or all if there are fewer.
+func TestAgreementIsOfDistinctMembers(t *testing.T) {
+	for peers, answers := range map[int]int{1: 1, 2: 2, 3: 3, 9: 3} {
+		b := coretest.New(t)
+		for i := range peers {
+			b.Meet(fmt.Sprint("m", i))
+		}
+		for i := range answers {
+			if b.M.Agrees() {
+				t.Fatalf("of %d peers %d answers are enough", peers, i)
+			}
+			ackWithDigest(b, true)
+		}
+		if !b.M.Agrees() {
+			t.Errorf("of %d peers %d answers are not enough", peers, answers)
+		}
+	}
+	b := coretest.New(t)
+	b.Meet("b", "c")
+	for answered := 0; answered < 2; {
+		for _, p := range b.Until(b.Now + 10*time.Millisecond) {
+			if p.Msg.Kind == protocol.Ping && p.Msg.Target == "b" { // c is silent
+				b.Receive("b", wire.Message{Kind: protocol.Ack, Seq: p.Msg.Seq, Target: "b", Cursor: p.Msg.Cursor})
+				answered++
+			}
+		}
+	}
+	if b.M.Agrees() {
+		t.Error("one member who answers twice is enough where there are two")
+	}
+}
+
+// Two members without a path between them agree through a relay, which forwards
+// the digest of the other one.
+func TestAgreementThroughRelays(t *testing.T) {
+	for _, size := range []int{3, 4, 8} {
+		s := sim.New(uint64(size))
+		coretest.ClusterOf(t, s, size)
+		s.Net.Block("n0", "n1")
+		s.Net.Block("n1", "n0")
+		s.Node("n2").M.SetMeta(s.Now(), "new") // ends earlier agreement
+		s.Run(s.Now() + time.Duration(size+3)*time.Second)
+		for _, name := range []string{"n0", "n1"} {
+			if n := s.Node(name); !n.M.Agrees() {
+				have, want, differs := n.M.Agreement()
+				t.Errorf("of %d, %s agrees with %d, want %d; %q differs", size, name, have, want, differs)
+			}
+		}
+	}
+}
+
+// An ack without a digest has that of its ping. If the view of this node changed between
+// the pings of a probe, it says nothing: the ack may be the response to either.
+func TestLateAckDoesNotAgree(t *testing.T) {
+	for _, changes := range []bool{false, true} {
+		b := coretest.New(t)
+		b.Meet("x")
+		ping := b.Next(protocol.Ping)
+		if changes {
+			b.M.SetMeta(b.Now, "changed")
+		}
+		for again := ping; !again.Stream; again = b.Next(protocol.Ping) {
+		}
+		b.Receive("x", wire.Message{Kind: protocol.Ack, Seq: ping.Msg.Seq})
+		if agrees := b.M.Agrees(); agrees == changes {
+			t.Errorf("the view has changed: %v; the member agrees: %v", changes, agrees)
+		}
+	}
+}

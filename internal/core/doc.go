@@ -34,11 +34,12 @@
 //
 // # Extensions
 //
-// Everything else answers faults that the papers leave out. machine.go passes
-// inputs to the extensions. The other files of the path call them mostly at the
-// occasions in extensions.go, whose names begin with "on". Skip those calls on
-// a first reading, and also the branches for [params.Rules], which are set only
-// in a cluster of memberlist.
+// Everything else answers faults that the papers leave out. The fields of
+// [Machine] are in two groups. The path calls the services directly. It calls
+// the extensions only where machine.go passes on an input, and at the occasions
+// in extensions.go, whose names begin with "on". Skip those calls on a first
+// reading, and also the branches for [params.Rules], which are set only in a
+// cluster of memberlist.
 //
 // Each package below this one says in its comment what it is for, and
 // ARCHITECTURE.md has the list. A few extensions are files of this package,

@@ -102,7 +102,8 @@ func (g *Gossip) Tick(p pinger) {
 	bytes, full := g.sendRound(p)
 	pause := g.health.Scale(max(g.GossipInterval/quickRounds, time.Duration(bytes)*time.Second/maxGossipRate))
 	g.last, g.soon, g.next = g.Now(), g.Now()+min(pause, g.GossipInterval), g.Now()+g.GossipInterval
-	if g.quick = max(g.quick-1, 0); g.quick > 0 || full && !g.steady() {
+	g.quick = max(g.quick-1, 0)
+	if g.quick > 0 || full && !g.steady() {
 		g.next = g.soon
 	}
 }
@@ -128,7 +129,8 @@ func (g *Gossip) sendRound(p pinger) (bytes int, full bool) {
 			continue
 		}
 		msg := g.out.NewPacketFor(ref, protocol.Gossip)
-		if g.Piggyback(msg); len(msg.Updates) == 0 {
+		g.Piggyback(msg)
+		if len(msg.Updates) == 0 {
 			g.out.Retract()
 			continue
 		}

@@ -77,7 +77,8 @@ func (h *Local) Advance(now, due time.Duration) {
 	}
 	if h.mute {
 		h.answered.muted += now - h.now
-		if h.heard.muted += now - h.now; h.heard.muted >= h.cfg.Timeout {
+		h.heard.muted += now - h.now
+		if h.heard.muted >= h.cfg.Timeout {
 			h.stuck = now
 		}
 	}

@@ -140,7 +140,8 @@ func (t *Table) SetLocalState(ref wire.Ref, s wire.State) {
 		t.locallyFailedSum -= t.rows[ref].digest()
 	}
 	t.present -= t.rows[ref].present()
-	if t.rows[ref].local = s; s == wire.Failed {
+	t.rows[ref].local = s
+	if s == wire.Failed {
 		t.locallyFailed++
 		t.locallyFailedSum += t.rows[ref].digest()
 	} else {

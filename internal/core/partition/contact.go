@@ -125,8 +125,10 @@ func (c *Tracker) NoteMessage(from step.Path, msg *wire.Message, fail func(wire.
 	c.table.SetRefuses(sender, false)
 	c.send.NoteMessage()
 	c.msg.direct = msg.Kind == protocol.Sync || msg.Kind == protocol.User
-	if c.msg.answer = c.isAnswer(from, msg); sender != wire.Self {
-		if c.noteContact(sender); from.Stream && c.msg.answer {
+	c.msg.answer = c.isAnswer(from, msg)
+	if sender != wire.Self {
+		c.noteContact(sender)
+		if from.Stream && c.msg.answer {
 			c.recent.streamedAt = c.Now()
 		}
 	} else if c.msg.answer && msg.Kind == protocol.Ack && c.antiEntropy.IsRestart(&msg.Sender) {

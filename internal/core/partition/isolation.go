@@ -103,7 +103,8 @@ func (c *Tracker) Isolate() {
 // is back, and the others are asked.
 func (c *Tracker) endIsolation() {
 	isolated := c.health.Isolated()
-	if c.health.NoteAnswer(); isolated {
+	c.health.NoteAnswer()
+	if isolated {
 		c.out.Event(step.Event{Kind: step.Reconnected})
 		c.endProlonged()
 		if c.table.IsLarge() && !c.health.Overloaded() {

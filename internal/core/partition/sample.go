@@ -46,7 +46,8 @@ func (c *Sweep) checkLocalStates() {
 	for i, first := 0, c.Rand.IntN(rows); i < rows && !c.more; i++ {
 		ref := wire.Ref((first + i) % rows)
 		if r := c.table.Row(ref); r.LocalState() != 0 && r.LocalState() != r.State() && !c.has(ref) {
-			if c.more = !c.mayCheck(); !c.more {
+			c.more = !c.mayCheck()
+			if !c.more {
 				c.startCheck(check{ref: ref, sampled: sampled})
 			}
 		}

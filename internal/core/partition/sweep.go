@@ -30,8 +30,8 @@ import (
 // In a larger cluster, a sample stands for all members. If three quarters of it
 // answer, the others are taken to do so as well, and likewise if three quarters
 // do not. A sample cannot tell a side of nearly half from a majority, so such a
-// side has to wait for ordinary suspicions; TestMajorityAfterCut in package
-// core measures that.
+// side has to wait for ordinary suspicions; TestMajorityAfterCut measures
+// that.
 //
 // A lasting cut that only one preferred relay crosses keeps checks and extra
 // probes going.
@@ -165,7 +165,8 @@ func (c *Sweep) notePause(pause time.Duration) {
 	if c.Now()-c.lostSince > calmPeriods*c.ProbeInterval {
 		c.lost, c.lostSince = 0, c.Now()
 	}
-	if c.lost += pause; c.due == step.NoDeadline || c.lost < (calmPeriods-1)*c.ProbeInterval {
+	c.lost += pause
+	if c.due == step.NoDeadline || c.lost < (calmPeriods-1)*c.ProbeInterval {
 		return
 	}
 	tries := min(int(c.lost/c.ProbeInterval), checkTries)
@@ -195,18 +196,21 @@ func (c *Sweep) Tick(probe, fail func(wire.Ref)) {
 			k := &c.checks[i]
 			// A sweep since the start of the follow-up probe has seen its cut.
 			// And a host that a connection waits for does answer.
-			if k.tries++; k.followUp && k.tries == checkTries-1 && c.last < c.Now()-c.ProbeInterval && !c.router.IsConnecting(k.ref) {
+			k.tries++
+			if k.followUp && k.tries == checkTries-1 && c.last < c.Now()-c.ProbeInterval && !c.router.IsConnecting(k.ref) {
 				c.want()
 			}
 			if k.followUp && k.tries < checkTries-1 {
 				c.ping(k, c.seq)
 			}
-			if c.ping(k, c.seq); k.tries >= checkTries-1 && !c.skips(k) || k.followUp {
+			c.ping(k, c.seq)
+			if k.tries >= checkTries-1 && !c.skips(k) || k.followUp {
 				c.pingIndirectly(k.ref)
 			}
 			c.next = c.Now() + c.ProbeInterval/2
 		}
-		if c.checkLocalStates(); missed { // their probes come first, which may need the same streams
+		c.checkLocalStates()
+		if missed { // their probes come first, which may need the same streams
 			c.more, c.next = true, min(c.next, c.Now()+calmPeriods*c.ProbeInterval)
 		}
 	}
@@ -238,7 +242,8 @@ func (c *Sweep) startCheck(k check) {
 	c.seq, c.next = c.NextSeq(), min(c.next, c.Now()+c.ProbeInterval/2)
 	k.seq, k.tries = c.seq, 1
 	c.health.NoteExtraProbe()
-	if c.checks = append(c.checks, k); k.sampled {
+	c.checks = append(c.checks, k)
+	if k.sampled {
 		c.sample.size++
 	}
 	c.ping(&c.checks[len(c.checks)-1], c.seq)

@@ -110,4 +110,6 @@ func (r *Refuter) Reached() bool { return r.reach.proven }
 func (r *Refuter) Waiting() bool { return r.damping.waiting }
 
 // LastConflict returns the last other process with the local name.
-func (r *Refuter) LastConflict() step.Namesake { return r.reminder.Namesake }
+func (r *Refuter) LastConflict() step.Namesake {
+	return step.Namesake{Addr: r.reminder.addr, SeenAt: r.reminder.seenAt, Ended: r.reminder.ended}
+}

@@ -15,9 +15,12 @@ import (
 // which may be lost, but members send their requests to the later process. So
 // the earlier process repeats that packet.
 
-// reminder is a [step.Namesake] with the state of the repetitions.
+// reminder has the fields of a [step.Namesake], and the state of the repetitions.
 type reminder struct {
-	step.Namesake
+	addr   string
+	seenAt time.Duration
+	ended  bool
+
 	signs  uint64 // Stats.Conflicts at the last tick
 	toldAt time.Duration
 	// followed is the epoch of the last process that a member has reported. A
@@ -25,7 +28,7 @@ type reminder struct {
 	followed uint64
 }
 
-func (n *reminder) found(addr string) { n.Addr, n.Ended = addr, false }
+func (n *reminder) found(addr string) { n.addr, n.ended = addr, false }
 
 // NoteConflict records what a message says about other processes with the local
 // name. ReportConflict knows only the source of a packet, which may be that of
@@ -53,16 +56,16 @@ func (r *Refuter) NoteConflict(from step.Path, msg *wire.Message) {
 // the conflict.
 func (r *Refuter) remindOfConflict() {
 	n := &r.reminder
-	if n.Addr == "" || n.Ended || r.NoReminders || n.signs == r.Stats.Conflicts {
+	if n.addr == "" || n.ended || r.NoReminders || n.signs == r.Stats.Conflicts {
 		return
 	}
-	n.signs, n.SeenAt = r.Stats.Conflicts, r.Now()
+	n.signs, n.seenAt = r.Stats.Conflicts, r.Now()
 	self := r.table.Member(wire.Self)
-	if r.Now()-n.toldAt < params.ConflictPeriods*r.ProbeInterval || !r.Replaced() || n.Addr == self.Addr || self.State == wire.Left {
+	if r.Now()-n.toldAt < params.ConflictPeriods*r.ProbeInterval || !r.Replaced() || n.addr == self.Addr || self.State == wire.Left {
 		return
 	}
 	n.toldAt = r.Now()
-	msg := r.out.NewPacket(n.Addr, protocol.Gossip)
+	msg := r.out.NewPacket(n.addr, protocol.Gossip)
 	msg.Updates = append(msg.Updates, wire.Update{Member: self})
 	// A process of another cluster may have the address by now, and would merge
 	// the two clusters.
@@ -75,7 +78,8 @@ func (r *Refuter) Replaced() bool { return r.reminder.followed > r.table.Epoch()
 
 // ConflictChecked records whether the process from LastConflict still runs.
 func (r *Refuter) ConflictChecked(runs bool) {
-	if r.reminder.Ended = !runs; runs {
-		r.reminder.SeenAt = r.Now()
+	r.reminder.ended = !runs
+	if runs {
+		r.reminder.seenAt = r.Now()
 	}
 }

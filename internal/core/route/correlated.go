@@ -76,7 +76,8 @@ func (rt *Router) ExtraTargets(alone bool, except wire.Ref) []wire.Ref {
 	case rt.Now() >= rt.correlated.until:
 		return nil
 	}
-	if count = rt.AllowedProbes(count, refused); count == 0 {
+	count = rt.AllowedProbes(count, refused)
+	if count == 0 {
 		return nil
 	}
 	return slices.Clone(rt.pickResponsive(count, wire.ForGossip, except))

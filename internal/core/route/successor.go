@@ -28,7 +28,8 @@ type successor struct {
 func (rt *Router) NextTarget() (wire.Ref, bool) {
 	s := &rt.successor
 	// Where packets are blocked, the probes bring the news too, and have to reach many.
-	if s.turn = rt.Cfg.Neighbours && !s.turn && !rt.health.PacketsBlocked(); s.turn {
+	s.turn = rt.Cfg.Neighbours && !s.turn && !rt.health.PacketsBlocked()
+	if s.turn {
 		if ref := s.find(rt.table); ref != wire.Self {
 			return ref, true
 		}

@@ -23,7 +23,8 @@ func (sn *Sender) Correct(from step.Path, msg *wire.Message) {
 	}
 	if sn.refuter.ToldWrong() || accused && !sn.refuter.ToldAnything() {
 		answer := sn.out.NewResponse(from, protocol.Gossip)
-		if sn.AddCorrections(answer, &msg.Sender); len(answer.Updates) == 0 {
+		sn.AddCorrections(answer, &msg.Sender)
+		if len(answer.Updates) == 0 {
 			sn.out.Retract()
 		}
 	}

@@ -38,7 +38,8 @@ func (u *failureNotices) remove(ref wire.Ref) {
 // tells it at once.
 func (sn *Sender) QueueNotice(ref wire.Ref, incarnation uint32, urgent bool) {
 	v := failureNotice{ref: ref, incarnation: incarnation}
-	if sn.notices.remove(ref); len(sn.notices) < maxNotices {
+	sn.notices.remove(ref)
+	if len(sn.notices) < maxNotices {
 		sn.notices = append(sn.notices, v)
 	}
 	if urgent {
@@ -66,7 +67,8 @@ func (sn *Sender) SendNotice() {
 // addNotice adds the target's pending failure notice to a ping.
 func (sn *Sender) addNotice(ping *wire.Message, ref wire.Ref) {
 	if i := sn.notices.find(ref); i >= 0 {
-		if sn.notices[i].seq = ping.Seq; !sn.out.AddUpdate(ping, sn.noticeUpdate(sn.notices[i])) {
+		sn.notices[i].seq = ping.Seq
+		if !sn.out.AddUpdate(ping, sn.noticeUpdate(sn.notices[i])) {
 			sn.notices.remove(ref) // it never fits
 		}
 	}

@@ -301,8 +301,11 @@ func (r *Refuter) noteReached(from step.Path, msg *wire.Message) {
 	if msg.Kind == protocol.Ack && !from.Stream {
 		r.checkUnpinged(from.Addr)
 	}
-	if !isAddressed(msg) || r.acceptTrial(msg) { // a late ping may have been for another address, so that is checked again
+	if !isAddressed(msg) {
 		return
+	}
+	if r.reach.check.trial != "" && r.acceptTrial(msg) {
+		return // a late ping may have been for another address, so that is checked again
 	}
 	r.reach.proven, r.reach.provenAt = true, r.Now()
 	if r.reach.provenBy != msg.Sender.Name {

@@ -112,9 +112,12 @@ func (q *Set) retryTimeout(s *timer) time.Duration {
 // partition, each half lists the other one as failed. And the accuser of a
 // paused member may not have reached its host.
 func (q *Set) Downgrades(ref wire.Ref, u *wire.Update, fromList bool) bool {
+	if u.State != wire.Failed || !q.table.Peer(ref) {
+		return false
+	}
 	s := q.of(ref)
 	paused := s != nil && s.cause == wire.Paused && u.Cause < wire.Paused && q.Now() < s.began+q.PauseGrace
-	return u.State == wire.Failed && protocol.Live(q.table.Row(ref).State()) && (fromList || paused)
+	return fromList || paused
 }
 
 // HadTimeToRefute reports whether the member of an update has been suspect here

@@ -73,6 +73,9 @@ func (h *Unverified) Tick(apply func(ref wire.Ref, u wire.Update, spread bool)) 
 
 // AddTo adds the accusation of its target to a ping, if one is being checked.
 func (h *Unverified) AddTo(ping *wire.Message, ref wire.Ref) {
+	if len(h.checked) == 0 {
+		return
+	}
 	r := h.table.Row(ref)
 	if v, ok := h.checked[ref]; ok && v.Name == r.Identity().Name && (v.Incarnation > r.Incarnation() || v.Incarnation == r.Incarnation() && r.State() == wire.Alive) {
 		v.State = wire.Suspect // a failure could begin flap damping

@@ -11,7 +11,7 @@ import (
 // equal to an update. before is the row until now, and seen the state that the
 // users see until the change.
 func (c *Tracker) BeforeChange(ref wire.Ref, before *wire.Member, u *wire.Update) (seen, local wire.State) {
-	if c.table.Peers() == 0 { // earlier pings went to other members
+	if c.table.Peers() != 1 { // a pair may begin, and earlier pings went to other members
 		c.send.ResetAsked()
 	}
 	if c.In.Newcomer && c.In.Sender == u.Name && protocol.Live(u.State) {

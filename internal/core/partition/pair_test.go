@@ -184,3 +184,28 @@ func TestClosedStreamLeavesTimeToAnswer(t *testing.T) {
 		t.Error("b keeps its grace after its stream was closed")
 	}
 }
+
+// The wait for the only peer begins with the first ping to that peer. A ping to
+// a third member, before or after its failure, must not shorten it.
+func TestOnlyPingsToThePeerStartTheWait(t *testing.T) {
+	for _, failsFirst := range []bool{true, false} {
+		b := coretest.New(t)
+		b.Meet("peer", "third")
+		if failsFirst {
+			b.M.Ended(b.Now, "third", 1)
+		}
+		for p := b.Next(protocol.Ping); p.Msg.Target != "third"; p = b.Next(protocol.Ping) {
+			b.Ack(p.Packet)
+		}
+		b.M.Ended(b.Now, "third", 1)
+
+		first := b.Next(protocol.Ping)
+		wait := params.LAN().PauseGrace + params.LAN().ProbeTimeout
+		b.Until(first.At + wait - 1)
+		if b.State("peer") == wire.Failed {
+			t.Errorf("third fails first: %t; the peer is given up too early", failsFirst)
+		}
+		b.Until(first.At + wait)
+		b.Want("peer", wire.Failed, 0)
+	}
+}

@@ -30,8 +30,8 @@ type Sender struct {
 	view       *view.View
 
 	notices failureNotices // at most maxNotices; SendNotice takes the first
-	// askedAt is the time of the first ping since the last message from a member,
-	// or 0.
+	// askedAt is the time of the first ping to a live member since the last
+	// message from one, or 0. In a pair, that ping went to the present peer.
 	askedAt time.Duration
 }
 

@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/swim-go/swim/internal/core"
 	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/internal/test/coretest"
@@ -42,4 +43,37 @@ func TestSecondAccuserLeaves(t *testing.T) {
 		}
 	}
 	b.Want(name, wire.Failed, 0)
+}
+
+// A greater cause is gossiped, also while the first accusation of the same
+// accuser is still queued.
+func TestGreaterCauseIsGossiped(t *testing.T) {
+	for _, accuser := range []string{"self", "b"} {
+		b := coretest.New(t)
+		b.Meet("a", "b", "c", "d")
+		if accuser == "self" {
+			b.SuspectByProbe()
+			b.M.Accuse(b.Now, "a", 1)
+		} else {
+			u := coretest.Update("a", 0, wire.Suspect, accuser)
+			b.Gossip("c", coretest.Unanswered(u))
+			u.Cause = wire.Ended
+			b.Gossip("c", u)
+		}
+		if got := b.Next(protocol.Gossip).Msg.Updates; len(got) != 1 || got[0].Cause != wire.Ended || got[0].From != accuser {
+			t.Errorf("accused by %s: gossips %+v", accuser, got)
+		}
+	}
+}
+
+// The process of a member ends after it has left. Members that heard only of
+// that end would declare it failed.
+func TestGreaterCauseKeepsAQueuedDeparture(t *testing.T) {
+	b := coretest.New(t, func(c *core.Config) { c.Identified = true })
+	b.Meet("a", "b", "c", "d")
+	b.Gossip("b", coretest.Update("a", 1, wire.Left, ""))
+	b.M.Accuse(b.Now, "a", 1)
+	if got := b.Next(protocol.Gossip).Msg.Updates; len(got) != 1 || got[0].State != wire.Left {
+		t.Errorf("gossips %+v", got)
+	}
 }

@@ -76,10 +76,9 @@ func (v *View) ForcedBy(ref wire.Ref) string {
 // SpreadForceLeave gossips the force-leave of a failed row, if it has one.
 func (v *View) SpreadForceLeave(ref wire.Ref) {
 	if v.ForcedBy(ref) != "" {
-		v.gossip.Forget(v.table.Name(ref)) // it would take the update for a duplicate of the failure
 		u := v.table.Update(ref, v.Now())
 		u.From, u.Cause = v.ForcedBy(ref), wire.Dismissed
-		v.gossip.Disseminate(u)
+		v.gossip.Replace(u)
 		v.gossip.Hurry()
 	}
 }

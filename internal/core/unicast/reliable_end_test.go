@@ -145,3 +145,29 @@ func TestLetterOutlastsARefusalOfBlockedStreams(t *testing.T) {
 		}
 	})
 }
+
+// After a very long pause, the receiver may have forgotten a message, and would
+// deliver it again.
+func TestNothingRevivesAMessageAfterALongPause(t *testing.T) {
+	for name, input := range map[string]func(*coretest.Bench, uint32){
+		"its stream fails": func(b *coretest.Bench, seq uint32) { b.M.Unsent(b.Now, seq, step.GivenUp) },
+		"its receiver returns": func(b *coretest.Bench, _ uint32) {
+			b.M.Ended(b.Now, "a", 1)
+			b.Answer("a", coretest.Update("a", 1, wire.Alive, ""))
+		},
+	} {
+		b := coretest.New(t)
+		b.Meet("a", "b")
+		seq, _, _ := b.M.SendReliable(b.Now, "a", []byte("once"))
+		b.M.Resumed(b.Now, 3*time.Hour)
+		input(b, seq)
+		sent, ended := 0, 0
+		b.TickByTick(b.Now+2*time.Second, func() {
+			sent += len(coretest.Of(protocol.User, b.Packets))
+			ended += b.Count(step.Undelivered)
+		})
+		if sent != 0 || ended != 1 {
+			t.Errorf("%s: sent again %d times, and ended %d times", name, sent, ended)
+		}
+	}
+}

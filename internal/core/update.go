@@ -23,6 +23,9 @@ func (m *Machine) applyUpdate(received *wire.Update, fromList, spread bool) {
 		return
 	}
 	u := *received
+	if u.Cause > wire.Ended { // of a later version, or misplaced
+		u.Cause = 0
+	}
 	if m.env.In.Replaced && (u.State == wire.Suspect || u.State == wire.Failed) {
 		m.env.Stats.ClaimsStale++ // a kernel still sends the streams of an ended process when a cut heals
 		return
@@ -30,9 +33,6 @@ func (m *Machine) applyUpdate(received *wire.Update, fromList, spread bool) {
 	if !known {
 		m.addMember(&u, spread)
 		return
-	}
-	if u.Cause > wire.Ended { // of a later version
-		u.Cause = 0
 	}
 	if m.suspicions.Downgrades(ref, received, fromList) {
 		// It has no accuser, because no member has probed the suspect just now.

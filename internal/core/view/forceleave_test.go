@@ -168,3 +168,23 @@ func TestComparisonOfDismissals(t *testing.T) {
 		}
 	}
 }
+
+// Only a user forces a member to leave, whatever cause its suspicion came with.
+func TestSuspicionDoesNotEndInAForceLeave(t *testing.T) {
+	for _, known := range []bool{true, false} {
+		b := coretest.New(t)
+		b.Meet("a", "b", "c", "d")
+		if known {
+			b.Meet("x")
+		}
+		u := coretest.Update("x", 0, wire.Suspect, "a")
+		u.Cause = wire.Dismissed
+		b.Answer("a", u)
+		b.Gossip("b", coretest.Update("x", 0, wire.Suspect, "b"))
+		sent := coretest.About("x", coretest.Plain(b.Among("a", 4*time.Second)))
+		b.WantRow("x", wire.Failed, 0)
+		if slices.ContainsFunc(sent, func(u wire.Update) bool { return u.Cause == wire.Dismissed }) {
+			t.Errorf("known: %t; the cause is passed on", known)
+		}
+	}
+}

@@ -286,3 +286,39 @@ func TestAbandon(t *testing.T) {
 		t.Errorf("goes on: %v %+v", coretest.Describe(coretest.Plain(all)), b.Ended())
 	}
 }
+
+// The seed limits each response to a translated address by the size of the
+// request, as that was on the wire.
+func TestPagesPassAnAddressTranslator(t *testing.T) {
+	for _, test := range []struct {
+		seedMeta, ownMeta, otherMeta int
+		compressed                   bool
+	}{{0, 0, 100, false}, {0, 0, 1200, false}, {0, 500, 500, true}, {500, 500, 100, true}} {
+		seed := coretest.New(t, coretest.PacketsOnly, func(c *core.Config) { c.Meta = strings.Repeat("x", test.seedMeta) })
+		for _, name := range coretest.Numbered(40) {
+			u := coretest.Update(name, 0, wire.Alive, "")
+			u.Meta = strings.Repeat("x", test.otherMeta)
+			seed.Answer("other", u)
+		}
+		b := coretest.New(t, coretest.PacketsOnly, func(c *core.Config) {
+			c.Name, c.Addr, c.Meta = "new", coretest.Addr("new"), strings.Repeat("x", test.ownMeta)
+		})
+		b.M.Join(0, coretest.Addr("self"))
+		b.Collect()
+		b.AnswerSeedProbe()
+		for pages := 0; b.Ended() == nil && pages < 100; pages++ {
+			request := question(b)
+			size := b.Codec.Size(&request)
+			for _, u := range request.Updates {
+				if test.compressed {
+					size -= len(u.Meta)
+				}
+			}
+			seed.ReceiveFrom(step.Path{Addr: "translated", Bytes: size}, "new", request)
+			b.Receive("self", *seed.Only(protocol.SyncReply).Msg)
+		}
+		if b.Count(step.Synced) != 1 || len(b.Table()) != 42 {
+			t.Errorf("%+v: the join has %d of 42 members, and %d ends", test, len(b.Table()), b.Count(step.Synced))
+		}
+	}
+}

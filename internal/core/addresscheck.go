@@ -4,14 +4,16 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/swim-go/swim/internal/core/params"
+	"github.com/swim-go/swim/internal/core/request"
 	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/wire"
 )
 
-// maxChecked is the part of maxRelays that address checks can use, which any
+// maxChecked is the part of params.MaxRelays that address checks can use, which any
 // node may request.
-const maxChecked = maxRelays / 2
+const maxChecked = params.MaxRelays / 2
 
 // receiveAddressCheck sends a ping to the address that the sender announces. The
 // source of the request may be forged, and the address may be that of a third
@@ -30,7 +32,8 @@ func (m *Machine) receiveAddressCheck(from step.Path, msg *wire.Message) {
 		return
 	}
 	r := relay{
-		asker: from.Addr, limit: m.out.Limit(), askerSeq: msg.Seq, seq: m.env.NextSeq(), target: m.table.KeepName(msg.Target), isCheck: true,
+		asker: from.Addr, limit: m.out.Limit(), askerSeq: msg.Seq,
+		seq: m.env.Requests.Open(request.Request{Purpose: request.Relay}), target: m.table.KeepName(msg.Target), isCheck: true,
 		nackAt: m.env.Now() + m.nackDelay(), endAt: m.env.Now() + 2*m.ProbeInterval,
 	}
 	open := m.out.NewPacket
@@ -45,6 +48,7 @@ func (m *Machine) receiveAddressCheck(from step.Path, msg *wire.Message) {
 	}
 	if m.env.Cfg.MessageSize(ping) > limit {
 		m.out.Retract()
+		m.env.Requests.Close(r.seq)
 		return
 	}
 	if from.Stream {

@@ -18,8 +18,7 @@ import (
 // onPeriod runs at the start of a protocol period. It reports whether the probe
 // of this period is left out.
 func (m *Machine) onPeriod() (skip bool) {
-	m.health.NotePeriod(m.env.Seq())
-	m.partition.NotePeriod()
+	m.env.Requests.NotePeriod(m.env.Now(), m.ProbeInterval)
 	m.send.SendNotice()
 	m.partition.CheckContact()
 	m.antiEntropy.WelcomeAgain()
@@ -107,8 +106,9 @@ func (m *Machine) onProbeAcked(p *probe, from step.Path, ack *wire.Message) {
 }
 
 // onProbeTimeout runs when the time of a probe is over. It reports whether the
-// silence counts against the target; deferral.go has the reasons why it may not.
-func (m *Machine) onProbeTimeout(p *probe) (counts bool) {
+// silence counts against the target, and whether the probe has got more time;
+// deferral.go has the reasons.
+func (m *Machine) onProbeTimeout(p *probe) (counts, extended bool) {
 	if p.accepted && p.periodic { // its host answers, so this is no partition
 		m.sweep.NoteCalm(p.began)
 	} else if !p.accepted && m.table.Row(p.ref).SeenAlive() {
@@ -130,11 +130,12 @@ func (m *Machine) onProbeTimeout(p *probe) (counts bool) {
 		m.env.Stats.ProbesUnsent++
 	case connecting, justConnected:
 		m.extendProbe(p, reason == connecting)
+		return false, true
 	case noRelayResponse:
 		m.env.Stats.ProbesFailed++
 		m.reportProbe(p, 0)
 	}
-	return reason == noDeferral
+	return reason == noDeferral, false
 }
 
 // onProbeFailed runs when a probe counts against its target. It returns the

@@ -38,7 +38,7 @@ func (m *Machine) ackProbe(from step.Path, msg *wire.Message) bool {
 	} else if msg.Sender.Epoch < p.epoch {
 		return false // from the process that the target has replaced
 	}
-	p.active = false
+	p.end(&m.env.Requests)
 	m.health.NoteAck() // Lifeguard IV-A
 	m.env.Stats.ProbesAcked++
 	if relayed {

@@ -82,8 +82,9 @@ func (m *Machine) extendProbe(p *probe, stillConnecting bool) {
 	if p == &m.probes.periodic {
 		m.health.NoteSlow()
 		p = new(*p)
+		m.probes.periodic.active = false
 		m.probes.extra = append(m.probes.extra, p)
 	}
-	p.active, p.endAt, p.wasConnecting = true, m.env.Now()+m.ProbeTimeout, stillConnecting
+	p.endAt, p.wasConnecting = m.env.Now()+m.ProbeTimeout, stillConnecting
 	p.extensions++
 }

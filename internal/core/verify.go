@@ -31,7 +31,7 @@ func (m *Machine) verifyAccusation(ref wire.Ref, u *wire.Update, fromList, sprea
 	}
 
 	if !m.router.Avoids(ref) {
-		m.send.NewPing(ref, m.env.NextSeq(), m.router.BlocksPackets(ref))
+		m.send.NewPing(ref, m.env.Requests.Next(), m.router.BlocksPackets(ref))
 	}
 	if probe {
 		m.probeNow(ref)

@@ -77,7 +77,7 @@ func (a *Gate) verifyAlive(u *wire.Update) {
 		a.send.SendUpdate(a.In.From, update)
 	}
 	update.Epoch, update.From = max(update.Epoch, 1)-1, ""
-	seq := a.NextSeq()
+	seq := a.Requests.Next()
 	// Some go over streams, in case packets do not reach it.
 	msg := a.out.NewMessage(update.Addr, protocol.Ping, a.health.PacketsBlocked() || seq%4 == 0)
 	msg.Seq, msg.Target = seq, update.Name

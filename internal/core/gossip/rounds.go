@@ -120,12 +120,12 @@ func (g *Gossip) sendRound(p pinger) (bytes int, full bool) {
 			break
 		}
 		if g.router.BlocksPackets(ref) && !g.FewStreams {
-			g.Piggyback(p.PingStream(ref, g.NextSeq()))
+			g.Piggyback(p.PingStream(ref, g.Requests.Next()))
 			streams = true
 			continue
 		}
 		if g.FewPackets && g.suspicions.Len() > 0 { // see route/headofline.go
-			p.Ping(ref, g.NextSeq())
+			p.Ping(ref, g.Requests.Next())
 			continue
 		}
 		msg := g.out.NewPacketFor(ref, protocol.Gossip)

@@ -23,9 +23,6 @@ import (
 type congestion struct {
 	until time.Duration
 	delay time.Duration // of the sign that lasts until then
-	// seqs has the last request number before this period, and the one before
-	// the previous period.
-	seqs [2]uint32
 	// late is the last member that responded late, or wire.Self, and lateAt the
 	// time of that.
 	late   wire.Ref
@@ -54,16 +51,11 @@ func (h *Local) NotePause(pause time.Duration) {
 	}
 }
 
-// NotePeriod records the start of a period, after the request with number seq.
-func (h *Local) NotePeriod(seq uint32) { h.congestion.seqs = [2]uint32{seq, h.congestion.seqs[0]} }
-
-// NoteLate records that the last message responded to the request with number
-// seq, which had ended. Most are second responses to a recent probe, and a
-// single member is also late if it was paused itself. So it takes two members
-// that are late by a period.
-func (h *Local) NoteLate(seq uint32) {
+// NoteLate records that the last message was a response that came a period late.
+// A single member is also late if it was paused itself, so it takes two members.
+func (h *Local) NoteLate() {
 	c := &h.congestion
-	if seq > c.seqs[1] || h.from == wire.Self {
+	if h.from == wire.Self {
 		return
 	}
 	if c.late != wire.Self && c.late != h.from && h.now-c.lateAt < h.Patience(h.cfg.Period) {

@@ -96,20 +96,16 @@ func TestCongestionTakesTwoLateMembers(t *testing.T) {
 	for _, test := range []struct {
 		name   string
 		second wire.Ref
-		seq    uint32
 		want   bool
 	}{
-		{"two members", 2, 100, true},
-		{"the same member", 1, 100, false},
-		{"no member", wire.Self, 100, false},
-		{"a request of the last period", 2, 101, false},
+		{"two members", 2, true},
+		{"the same member", 1, false},
+		{"no member", wire.Self, false},
 	} {
 		h := start()
-		h.NotePeriod(100)
-		h.NotePeriod(200)
-		h.NoteLate(100)
+		h.NoteLate()
 		h.NoteMessage(test.second, false)
-		if h.NoteLate(test.seq); h.Congested() != test.want {
+		if h.NoteLate(); h.Congested() != test.want {
 			t.Errorf("%s: congested=%v", test.name, h.Congested())
 		}
 	}

@@ -26,7 +26,7 @@ func TestNoticesAreBounded(t *testing.T) {
 		MessageSize: codec.Msgpack{}.Size, UpdateSize: codec.Msgpack{}.UpdateSize, PacketBytes: 1000,
 	}, 0)
 	editor := member.New(member.Identity{Name: "self"}, 0, nil)
-	for i := range 2 * maxNoticed {
+	for i := range 2 * params.MaxLeaveNotices {
 		u := wire.Update{Member: wire.Member{Name: fmt.Sprint("m", i), Addr: "y", State: wire.Alive}}
 		ref := editor.Add(editor.IdentityOf(&u))
 		editor.Set(ref, &u, 0, 0)
@@ -48,7 +48,7 @@ func TestNoticesAreBounded(t *testing.T) {
 			t.Fatalf("%d packets at once", n)
 		}
 	}
-	if most < maxNoticed-maxNotices || most > maxNoticed {
-		t.Errorf("%d remembered, want nearly the limit of %d", most, maxNoticed)
+	if most < params.MaxLeaveNotices-maxNotices || most > params.MaxLeaveNotices {
+		t.Errorf("%d remembered, want nearly the limit of %d", most, params.MaxLeaveNotices)
 	}
 }

@@ -52,3 +52,10 @@ const MaxUnconfirmed = 64
 
 // SendTimeout is the time after which a message of the user fails.
 const SendTimeout = 30 * time.Second
+
+// MaxRelays is the maximum number of indirect probes for other members at a time.
+const MaxRelays = 256
+
+// MaxLeaveNotices is the maximum number of members whose notices a node that
+// leaves remembers.
+const MaxLeaveNotices = 1024

@@ -57,7 +57,6 @@ func NewTracker(
 ) Tracker {
 	return Tracker{
 		Env: e, table: t, out: out, health: h, suspicions: suspects, view: v, send: sn, antiEntropy: lists, sweep: sweep,
-		recent: recent{seqs: [2]uint32{e.Seq(), e.Seq()}},
 	}
 }
 
@@ -74,44 +73,34 @@ func (c *Tracker) LastContact() (time.Duration, wire.Ref) { return c.recent.stre
 // NoteClosed records that a paused member has closed a stream.
 func (c *Tracker) NoteClosed() { c.recent.closedAt = c.Now() }
 
-// NotePeriod records the start of a period.
-func (c *Tracker) NotePeriod() { c.recent.advance(c.Env) }
-
 // isAnswer reports whether a message shows that its sender hears this node, and
 // did so lately: a paused process responds to old pings, and finds old streams.
 func (c *Tracker) isAnswer(from step.Path, msg *wire.Message) bool {
 	switch msg.Kind {
 	case protocol.Ack, protocol.Nack, protocol.Comparison, protocol.Receipt:
-		return !c.In.Unvetted && msg.Seq != c.recent.seqs[0] && c.UsedSince(c.recent.seqs[0], msg.Seq)
+		return !c.In.Unvetted && c.Requests.Recent(msg.Seq)
 	case protocol.SyncReply, protocol.Refusal:
 		return true // a request for a list comes just after another answer, or over a stream
 	}
 	return from.Stream && c.Now() >= c.recent.streamsAt // a stream needs both directions
 }
 
-// recent tells the requests of the last two to four periods from older ones.
+// recent has the times by which streams are judged, which have no request number.
 type recent struct {
-	seqs       [2]uint32 // the last numbers before those periods, and before the later half
-	turnAt     time.Duration
 	streamsAt  time.Duration // before, streams may have waited for this process
 	streamedAt time.Duration // of the last stream from a member
 	closedAt   time.Duration // of the last stream that a paused member has closed, perhaps as it woke
 }
 
-// recentPeriods is the length of such a half.
-const recentPeriods = 2
-
-func (r *recent) advance(e *step.Env) {
-	if e.Now() >= r.turnAt {
-		r.seqs, r.turnAt = [2]uint32{r.seqs[1], e.Seq()}, e.Now()+recentPeriods*e.ProbeInterval
-	}
-}
+// longPausePeriods is the length from which on a pause is long.
+const longPausePeriods = 2
 
 // NotePause makes all that has waited for this process old, if the pause was
 // long. Suspects may have returned meanwhile, so they get another final probe.
 func (c *Tracker) NotePause(pause time.Duration) {
-	if pause >= recentPeriods*c.ProbeInterval {
-		c.recent.seqs, c.recent.streamsAt = [2]uint32{c.NextSeq(), c.Seq()}, c.Now()+c.ProbeTimeout
+	if pause >= longPausePeriods*c.ProbeInterval {
+		c.Requests.NotePause()
+		c.recent.streamsAt = c.Now() + c.ProbeTimeout
 		c.suspicions.RepeatFinalProbes()
 	}
 	c.sweep.notePause(pause)

@@ -190,7 +190,7 @@ func (c *Sweep) notePause(pause time.Duration) {
 // member up.
 func (c *Sweep) Tick(probe, fail func(wire.Ref)) {
 	if c.Now() >= c.next {
-		c.next, c.seq, c.streams = step.NoDeadline, c.NextSeq(), 0
+		c.next, c.seq, c.streams = step.NoDeadline, c.Requests.Next(), 0
 		missed := c.endChecks(probe, fail)
 		for i := range c.checks {
 			k := &c.checks[i]
@@ -239,7 +239,7 @@ func (c *Sweep) FollowUp(ref wire.Ref) {
 }
 
 func (c *Sweep) startCheck(k check) {
-	c.seq, c.next = c.NextSeq(), min(c.next, c.Now()+c.ProbeInterval/2)
+	c.seq, c.next = c.Requests.Next(), min(c.next, c.Now()+c.ProbeInterval/2)
 	k.seq, k.tries = c.seq, 1
 	c.health.NoteExtraProbe()
 	c.checks = append(c.checks, k)
@@ -278,16 +278,16 @@ func (c *Sweep) pingIndirectly(ref wire.Ref) {
 	}
 }
 
-// ReceiveAck processes an ack for any request, and reports whether it answers a
+// NoteAck processes an ack for any request, and reports whether it answers a
 // check.
-func (c *Sweep) ReceiveAck(msg *wire.Message) bool {
+func (c *Sweep) NoteAck(msg *wire.Message) bool {
 	if len(c.checks) == 0 {
 		return false
 	}
 	name := protocol.AckTarget(msg)
 	ref, ok := c.table.FindPeer(name)
 	i := c.find(ref)
-	if !ok || i < 0 || !c.UsedSince(c.checks[i].seq, msg.Seq) || msg.Sender.Name == name && c.In.Newcomer {
+	if !ok || i < 0 || !c.Requests.UsedSince(c.checks[i].seq, msg.Seq) || msg.Sender.Name == name && c.In.Newcomer {
 		return false
 	}
 	if msg.Sender.Name != name {
@@ -341,9 +341,6 @@ func (c *Sweep) endChecks(probe, fail func(wire.Ref)) (ended bool) {
 	c.weighSample()
 	return ended
 }
-
-// IsLatest reports whether seq is the number of the latest tries.
-func (c *Sweep) IsLatest(seq uint32) bool { return seq == c.seq }
 
 // NotePing starts a sweep if the ping of a member requests that.
 func (c *Sweep) NotePing(msg *wire.Message) {

@@ -105,7 +105,7 @@ func (r *Refuter) isProven() bool {
 // RequestOnePing requests a ping that belongs to no check.
 func (r *Refuter) RequestOnePing(to string) {
 	if !r.isProven() && r.reach.check.trial == "" {
-		r.requestPing(r.out.NewPacket(to, protocol.PingReq), r.NextSeq())
+		r.requestPing(r.out.NewPacket(to, protocol.PingReq), r.Requests.Next())
 	}
 }
 
@@ -162,7 +162,7 @@ func (r *Refuter) checkUnpinged(to string) {
 }
 
 func (r *Refuter) startCheck(to string, tries int) {
-	r.reach.check = addressCheck{seq: r.NextSeq(), to: to, most: tries, nextAt: r.Now()}
+	r.reach.check = addressCheck{seq: r.Requests.Next(), to: to, most: tries, nextAt: r.Now()}
 	r.advanceCheck()
 }
 

@@ -42,7 +42,7 @@ func New(
 ) Refuter {
 	return Refuter{
 		Env: e, table: t, out: out, health: h, router: rt, gossip: g,
-		epochSeq: e.Seq(),
+		epochSeq: e.Requests.Last(),
 	}
 }
 

@@ -38,7 +38,7 @@ func (sn *Sender) FinalProbe(ref wire.Ref, streamedAt time.Duration, contact wir
 		}
 	}
 	if sn.FewPackets && first { // last, since it delays the packets after it
-		sn.NewPing(ref, sn.NextSeq(), sn.router.BlocksPackets(ref))
+		sn.NewPing(ref, sn.Requests.Next(), sn.router.BlocksPackets(ref))
 	}
 }
 
@@ -46,7 +46,6 @@ func (sn *Sender) FinalProbe(ref wire.Ref, streamedAt time.Duration, contact wir
 // the relay itself where there can be no ping-req.
 func (sn *Sender) newRelayRequest(relay, suspect wire.Ref, seq uint32) *wire.Message {
 	if stream := sn.router.BlocksPackets(relay); stream || sn.FewPackets || sn.IndirectProbes == 0 {
-		sn.suspicions.ExpectAck(suspect, seq)
 		return sn.NewPing(relay, seq, stream)
 	}
 	msg := sn.out.NewPacketFor(relay, protocol.PingReq)

@@ -59,7 +59,7 @@ func (sn *Sender) SendNotice() {
 		v := sn.notices[0]
 		sn.notices = append(slices.Delete(sn.notices, 0, 1), v)
 		if !sn.router.Avoids(v.ref) {
-			sn.NewPing(v.ref, sn.NextSeq(), sn.router.BlocksPackets(v.ref))
+			sn.NewPing(v.ref, sn.Requests.Next(), sn.router.BlocksPackets(v.ref))
 		}
 	}
 }
@@ -74,16 +74,9 @@ func (sn *Sender) addNotice(ping *wire.Message, ref wire.Ref) {
 	}
 }
 
-// noteAck reports whether an ack shows that its sender has received its notice.
-func (u *failureNotices) noteAck(from wire.Ref, seq uint32) bool {
-	i := u.find(from)
-	told := i >= 0 && (*u)[i].seq == seq
-	if told {
-		u.remove(from)
+// NoteAck ends the failure notice of a member that acks a ping which had it.
+func (sn *Sender) NoteAck(seq uint32) {
+	if i := sn.notices.find(sn.In.From); i >= 0 && sn.notices[i].seq == seq {
+		sn.notices.remove(sn.In.From)
 	}
-	return told
 }
-
-// AckNotice reports whether the ack in hand shows that a failure notice has
-// arrived.
-func (sn *Sender) AckNotice(seq uint32) bool { return sn.notices.noteAck(sn.In.From, seq) }

@@ -80,7 +80,7 @@ func (sn *Sender) NotePackets(ref wire.Ref, blocked bool) {
 		return
 	}
 	for i := 0; blocked && i < secondPings && !sn.health.PacketsBlocked(); i++ {
-		sn.Ping(ref, sn.NextSeq())
+		sn.Ping(ref, sn.Requests.Next())
 	}
 }
 

@@ -1,10 +1,10 @@
 package suspicion
 
 import (
-	"slices"
 	"time"
 
 	"github.com/swim-go/swim/internal/core/params"
+	"github.com/swim-go/swim/internal/core/request"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/wire"
 )
@@ -23,7 +23,6 @@ type finalProbes struct {
 	count     int
 	at        time.Duration // of the latest one
 	from      uint32        // the request number of the first probe or last response
-	pingSeq   uint32        // the number of the latest ping to relays, or 0
 	responses int
 	missed    int // the number of probes since the last response
 }
@@ -38,25 +37,26 @@ func (q *Set) ReceiveNack(msg *wire.Message) bool {
 	return q.countResponse(q.of(ref), msg.Seq)
 }
 
-// ReceiveAck is the same for an ack.
-func (q *Set) ReceiveAck(msg *wire.Message) bool {
-	i := slices.IndexFunc(q.heap, func(s *timer) bool { return s.final.pingSeq == msg.Seq })
-	return i >= 0 && msg.Seq != 0 && protocol.AckTarget(msg) == msg.Sender.Name && q.countResponse(q.heap[i], msg.Seq)
+// ReceiveAck is the same for the ack of a relay that got a ping. An ack of the
+// suspect, which a relay passes on, does not count.
+func (q *Set) ReceiveAck(r request.Request, msg *wire.Message) bool {
+	if protocol.AckTarget(msg) != msg.Sender.Name || msg.Sender.Name == r.Member {
+		return false
+	}
+	ref, _ := q.table.Find(r.Member)
+	return q.countResponse(q.of(ref), msg.Seq)
 }
 
 // countResponse counts one response for each request number since the first
 // final probe.
 func (q *Set) countResponse(s *timer, seq uint32) bool {
-	if s == nil || s.final.count == 0 || !q.UsedSince(s.final.from, seq) || seq == s.final.from && s.final.responses > 0 {
+	if s == nil || s.final.count == 0 || !q.Requests.UsedSince(s.final.from, seq) || seq == s.final.from && s.final.responses > 0 {
 		return false
 	}
 	s.final.from, s.final.responses, s.final.missed = seq, s.final.responses+1, 0
 	q.schedule(s, q.endOf(s))
 	return true
 }
-
-// ExpectAck notes that a relay responds to a final probe with an ack.
-func (q *Set) ExpectAck(ref wire.Ref, seq uint32) { q.of(ref).final.pingSeq = seq }
 
 // StartFinalProbe records a final probe. It returns its request number, whether
 // it is the first, and the number of final probes since a relay last responded.
@@ -69,7 +69,8 @@ func (q *Set) StartFinalProbe(ref wire.Ref, streamedAt time.Duration, contact wi
 	if f.missed >= maxMissed && streamedAt > f.at && contact != ref && !q.health.Lagging() {
 		f.responses++
 	}
-	seq, first, missed = q.NextSeq(), f.count == 0, f.missed
+	seq = q.Requests.Open(request.Request{Purpose: request.FinalProbe, Member: q.table.Name(ref)})
+	first, missed = f.count == 0, f.missed
 	if first {
 		f.from = seq
 	}

@@ -88,6 +88,6 @@ func (q *Set) askHost(s *timer) bool {
 // NextStream returns the number for a ping to a suspect over a stream.
 func (q *Set) NextStream(ref wire.Ref) uint32 {
 	s := q.of(ref)
-	s.streamSeq, s.accepted = q.NextSeq(), false
+	s.streamSeq, s.accepted = q.Requests.Next(), false
 	return s.streamSeq
 }

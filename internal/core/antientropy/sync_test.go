@@ -322,3 +322,11 @@ func TestPagesPassAnAddressTranslator(t *testing.T) {
 		}
 	}
 }
+
+func TestResponseToASeedProbeIsNotLate(t *testing.T) {
+	b := coretest.New(t)
+	b.Compare(b.M.Knock(b.Now, coretest.Addr("seed")), 0)
+	if late := b.M.Stats().MessagesLate; late != 0 || b.Count(step.Knocked) != 1 {
+		t.Errorf("%d late, events %+v", late, b.Events)
+	}
+}

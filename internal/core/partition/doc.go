@@ -16,7 +16,7 @@
 //   - A local state is suspect or failed, and is not gossiped as a state.
 //   - A node is isolated before it is alone, and one answer of a live member
 //     ends both.
-//   - While it is alone, all live members are locally failed.
+//   - When it becomes alone, all live members become locally failed.
 //   - A member has at most one pending check, and none while this node is
 //     isolated.
 package partition

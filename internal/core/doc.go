@@ -12,13 +12,14 @@
 // Phillips and Currey, 2018). Read them in this order:
 //
 //	machine.go            the inputs: Receive and Tick
+//	receive.go            updates and responses go to their owners
 //	probe.go              ping and ping-req          SWIM 3.1, 4.3
 //	ping.go               ack and nack               SWIM 3.1, Lifeguard IV-A
 //	relay.go              pinging for others         SWIM 3.1, Lifeguard IV-A
 //	suspicion.go          from suspect to failed     SWIM 4.2
 //	suspicion/timer.go    independent suspicions     Lifeguard IV-B
 //	suspicion/timeout.go  the shrinking timeout      Lifeguard IV-B
-//	update.go             which update overrides     SWIM 4.2
+//	update.go             applying an update         SWIM 4.2
 //	refute/refutation.go  incarnations               SWIM 4.2
 //	gossip/gossip.go      piggybacking               SWIM 4.1
 //	send/ping.go          the buddy system           Lifeguard IV-C
@@ -26,11 +27,23 @@
 //
 // Two policies of SWIM are layers that users can replace: package selector has
 // the round-robin order, and package disseminator the queue of updates.
+// [params.LAN] has the default numbers.
 //
-// A member is a row of the table, and a [wire.Ref] is its index. An epoch tells
-// the processes of one member apart, and ranks above the incarnation. SWIM's
-// Confirm is the state Failed. To confirm means what it does in Lifeguard: a
-// further member, an accuser, suspects the same member independently.
+// # Terms
+//
+// docs/glossary.md has all terms. The path needs these:
+//
+//   - A member is a row of the table, and a [wire.Ref] is its index.
+//   - An epoch tells the processes of one member apart.
+//   - SWIM's Confirm is the state Failed. To confirm means what it does in
+//     Lifeguard: a further accuser suspects the same member independently.
+//   - A cause is what an accuser has found: Silent, Paused or Ended, in
+//     increasing order.
+//   - A packet is a datagram, and a stream is a connection, such as TCP.
+//   - A digest, or view, is a hash of the live members.
+//   - A node is isolated if no member has answered it for five periods. A member
+//     is locally failed if only the users of this node see it as failed.
+//   - A cluster is large above 65 members.
 //
 // # Extensions
 //
@@ -38,8 +51,8 @@
 // [Machine] are in two groups. The path calls the services directly. It calls
 // the extensions only where machine.go passes on an input, and at the occasions
 // in extensions.go, whose names begin with "on". Skip those calls on a first
-// reading, and also the branches for [params.Rules], which are set only in a
-// cluster of memberlist.
+// reading, and also the branches for FewPackets, LoneTime and LeastSuspicion,
+// which are set only in a cluster of memberlist.
 //
 // Each package below this one says in its comment what it is for, and
 // ARCHITECTURE.md has the list. A few extensions are files of this package,

@@ -8,7 +8,10 @@ import (
 )
 
 // applyUpdate applies an update from another node, if it overrides the known
-// state of the member. [wire.Supersedes] has that order (SWIM 4.2).
+// state of the member. In [wire.Supersedes] the epoch decides, then the
+// incarnation, then the state (SWIM 4.2). There are two differences from SWIM:
+// a failed member can return with a higher incarnation, and a reported failure
+// usually waits for a ping from this node; see verify.go.
 //
 // fromList means that the update comes from a whole member list, and may be old.
 // spread means that this node passes it on (SWIM 4.1).

@@ -13,7 +13,8 @@ import "time"
 type Timing struct {
 	// ProbeInterval is the time between two probes: SWIM's protocol period.
 	ProbeInterval time.Duration
-	// ProbeTimeout is the time after which a probe is repeated through relays.
+	// ProbeTimeout is the longest time after which a node in good health
+	// repeats a probe through relays.
 	ProbeTimeout time.Duration
 	// IndirectProbes is the number of relays: SWIM's k.
 	IndirectProbes int
@@ -23,7 +24,7 @@ type Timing struct {
 	// GossipFanout is the number of members that each of them goes to.
 	GossipFanout int
 	// RetransmitMult is SWIM's λ: each node sends an update λ·⌈log10(n+1)⌉
-	// times.
+	// times, adjusted by transmitLimit in package gossip.
 	RetransmitMult int
 	// SuspicionMult scales the minimum suspicion timeout; see
 	// suspicion/timeout.go.

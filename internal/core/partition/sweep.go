@@ -27,6 +27,10 @@ import (
 // then, the members that have answered start a sweep too. Every cut separates a
 // member from its ring successor, so it is noticed on both sides.
 //
+// The bound of majority-ends has to cover three times: up to calmPeriods until
+// the successor is missed, a period for the follow-up probe, and checkTries half
+// periods for a sweep. The last counts twice for a node that is told to sweep.
+//
 // In a larger cluster, a sample stands for all members. If three quarters of it
 // answer, the others are taken to do so as well, and likewise if three quarters
 // do not. A sample cannot tell a side of nearly half from a majority, so such a

@@ -20,7 +20,8 @@ import (
 	"github.com/swim-go/swim/internal/protocol"
 )
 
-// Purpose says which part waits for the ack to a request.
+// Purpose says which part waits for the ack to a request. Each purpose has an
+// entry in limits, and a case in receiveAck of package core.
 type Purpose uint8
 
 const (

@@ -77,3 +77,32 @@ func TestGreaterCauseKeepsAQueuedDeparture(t *testing.T) {
 		t.Errorf("gossips %+v", got)
 	}
 }
+
+func TestGreaterCauseKeepsTheOtherAccusers(t *testing.T) {
+	b := coretest.New(t)
+	b.Meet("a", "b", "c", "d")
+	u := coretest.Update("a", 0, wire.Suspect, "b")
+	b.Gossip("d", u, coretest.Update("a", 0, wire.Suspect, "c"))
+	u.Cause = wire.Ended
+	b.Gossip("d", u)
+	causes := map[string]wire.Cause{}
+	for _, u := range coretest.About("a", coretest.Of(protocol.Gossip, coretest.Plain(b.Until(b.Now+100*time.Millisecond)))) {
+		causes[u.From] = u.Cause
+	}
+	if causes["b"] != wire.Ended || causes["c"] != wire.Ended {
+		t.Errorf("gossips the accusers and causes %v", causes)
+	}
+}
+
+// A failure is passed on while this node checks it, and not again afterwards.
+func TestGreaterCauseKeepsAQueuedFailure(t *testing.T) {
+	b := coretest.New(t)
+	b.Meet("a", "b", "c", "d")
+	u := coretest.Update("a", 0, wire.Suspect, "b")
+	b.Gossip("b", u, coretest.Update("a", 0, wire.Failed, "b"))
+	u.Cause = wire.Ended
+	b.Gossip("b", u)
+	if got := b.Next(protocol.Gossip).Msg.Updates; len(got) != 1 || got[0].State != wire.Failed {
+		t.Errorf("gossips %+v", got)
+	}
+}

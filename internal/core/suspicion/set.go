@@ -147,12 +147,12 @@ func (q *Set) Departed(ref wire.Ref) bool {
 	return s != nil && s.departed
 }
 
-// Accusation returns the first accuser of a suspect, and what the accusers have
+// Accusation returns the accusers of a suspect, read-only, and what they have
 // found. Both are zero if the member has no timer.
-func (q *Set) Accusation(ref wire.Ref) (accuser string, cause wire.Cause) {
+func (q *Set) Accusation(ref wire.Ref) (accusers []string, cause wire.Cause) {
 	s := q.of(ref)
 	if s == nil {
-		return "", 0
+		return nil, 0
 	}
-	return s.accusers[0], s.cause
+	return s.accusers, s.cause
 }

@@ -105,5 +105,8 @@ func (h *Unverified) Hold(ref wire.Ref, u *wire.Update, wait time.Duration, spre
 	return v.Update, true
 }
 
+// HoldsFailure reports whether the failure of a member is being checked.
+func (h *Unverified) HoldsFailure(ref wire.Ref) bool { return h.checked[ref].State == wire.Failed }
+
 // NoteRoundTrip records the round-trip time of a probe.
 func (h *Unverified) NoteRoundTrip(d time.Duration) { h.roundTrip = d }

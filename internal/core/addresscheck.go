@@ -33,7 +33,7 @@ func (m *Machine) receiveAddressCheck(from step.Path, msg *wire.Message) {
 	}
 	r := relay{
 		asker: from.Addr, limit: m.out.Limit(), askerSeq: msg.Seq,
-		seq: m.env.Requests.Open(request.Request{Purpose: request.Relay}), target: m.table.KeepName(msg.Target), isCheck: true,
+		seq: m.env.Requests.Next(), target: m.table.KeepName(msg.Target), isCheck: true,
 		nackAt: m.env.Now() + m.nackDelay(), endAt: m.env.Now() + 2*m.ProbeInterval,
 	}
 	open := m.out.NewPacket
@@ -48,7 +48,6 @@ func (m *Machine) receiveAddressCheck(from step.Path, msg *wire.Message) {
 	}
 	if m.env.Cfg.MessageSize(ping) > limit {
 		m.out.Retract()
-		m.env.Requests.Close(r.seq)
 		return
 	}
 	if from.Stream {
@@ -56,6 +55,7 @@ func (m *Machine) receiveAddressCheck(from step.Path, msg *wire.Message) {
 		nack.Seq, nack.Target, nack.Payload = msg.Seq, r.target, []byte(from.Addr)
 		r.nacked, r.streamed = true, true
 	}
+	m.env.Requests.Await(r.seq, request.Request{Purpose: request.Relay})
 	m.relays.add(r)
 }
 

@@ -76,3 +76,25 @@ func TestSlowAcksCountUnderLoad(t *testing.T) {
 		t.Error("the user's ping has missed its ack")
 	}
 }
+
+// Second acks to recent probes are common. Only overdue acks of two members are a
+// congestion, in which this node probes less often.
+func TestOnlyOverdueAcksAreACongestion(t *testing.T) {
+	for delay, want := range map[time.Duration]time.Duration{0: time.Second, 3 * time.Second: 2 * time.Second} {
+		b := coretest.New(t)
+		b.Meet("a", "b", "c", "d")
+		probe := func() coretest.Sent {
+			p := b.Next(protocol.Ping)
+			b.Ack(p.Packet)
+			return p
+		}
+		first, second := probe(), probe()
+		b.KeepWell(delay)
+		b.Ack(first.Packet)
+		b.Ack(second.Packet)
+		first, second = probe(), probe()
+		if got := second.At - first.At; got != want {
+			t.Errorf("second acks after %v: the period is %v, want %v", delay, got, want)
+		}
+	}
+}

@@ -14,7 +14,7 @@ import (
 
 // TestFailuresHaveNoLongTail lets a host vanish in each of 20 clusters. The slowest of
 // all failures takes less than twice as long as the median until all know of it. Without
-// neighbours that probe each other (see core/neighbour.go), it takes three times as long.
+// neighbours that probe each other (see core/route/successor.go), it takes three times as long.
 func TestFailuresHaveNoLongTail(t *testing.T) {
 	testenv.Exhaustive(t)
 	for _, size := range []int{8, 32, 128} {

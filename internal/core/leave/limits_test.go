@@ -11,6 +11,7 @@ import (
 	"github.com/swim-go/swim/internal/core/member"
 	"github.com/swim-go/swim/internal/core/params"
 	"github.com/swim-go/swim/internal/core/partition"
+	"github.com/swim-go/swim/internal/core/request"
 	"github.com/swim-go/swim/internal/core/route"
 	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/core/suspicion"
@@ -38,12 +39,15 @@ func TestNoticesAreBounded(t *testing.T) {
 	tracker := partition.NewTracker(&e, table, &out, nil, nil, nil, nil, nil, nil)
 	d := New(&e, table, &out, nil, &router, &gossip.Gossip{Env: &e}, &tracker)
 	d.Start()
-	most := 0
+	most, first := 0, d.notices[0].seq
 	for e.Now() < 3*time.Minute {
 		e.Advance(d.Deadline())
 		out.Reset()
 		d.Tick()
 		most = max(most, len(d.notices))
+		if open := e.Requests.Find(first+params.MaxLeaveNotices-1).Purpose == request.Leave; open && d.notices[0].seq != first {
+			t.Fatal("the request of a dropped notice stays open")
+		}
 		if n := len(out.Packets()); n > maxNotices || e.Now() > time.Minute && n > 20 {
 			t.Fatalf("%d packets at once", n)
 		}

@@ -14,6 +14,7 @@ package request
 
 import (
 	"slices"
+	"sort"
 	"time"
 
 	"github.com/swim-go/swim/internal/core/params"
@@ -38,7 +39,7 @@ const (
 
 	// These go to several members, and stay open for knownPeriods.
 
-	FinalProbe // the requests to the relays of a final probe
+	FinalProbe // the pings to the relays of a final probe
 	Agreement  // the pings that ask for digests
 
 	// closed: its owner waits no longer, so a response is late.
@@ -52,7 +53,7 @@ var limits = [...]int{
 	Relay:      params.MaxRelays,
 	Leave:      params.MaxLeaveNotices,
 	UserPing:   params.MaxPings,
-	FinalProbe: 256,
+	FinalProbe: 1 << 14, // all members beyond a partition can be suspect at once
 	Agreement:  8,
 	closed:     64,
 }
@@ -114,26 +115,37 @@ func (l *Log) Last() uint32 { return l.last }
 
 // Open returns the number for a request whose ack a part waits for.
 func (l *Log) Open(r Request) uint32 {
-	if l.counts[r.Purpose] == limits[r.Purpose] {
+	seq := l.Next()
+	l.Await(seq, r)
+	return seq
+}
+
+// Await opens a request that has got its number from Next, unless it has an entry.
+func (l *Log) Await(seq uint32, r Request) {
+	i, found := l.search(seq)
+	if found {
+		return
+	}
+	r.seq = seq
+	l.entries = slices.Insert(l.entries, i, r)
+	l.counts[r.Purpose]++
+	if l.counts[r.Purpose] > limits[r.Purpose] {
 		l.Close(l.entries[l.oldest(r.Purpose)].seq)
 	}
-	r.seq = l.Next()
-	l.entries = append(l.entries, r)
-	l.counts[r.Purpose]++
-	return r.seq
 }
 
 // Close records that the owner of a request waits no longer.
 func (l *Log) Close(seq uint32) {
-	r := l.entry(seq)
-	if r == nil {
+	i, found := l.search(seq)
+	if !found {
 		return
 	}
+	r := &l.entries[i]
 	l.counts[r.Purpose]--
 	r.Purpose = closed
 	l.counts[closed]++
 	if l.counts[closed] > limits[closed] {
-		i := l.oldest(closed)
+		i = l.oldest(closed)
 		l.entries = slices.Delete(l.entries, i, i+1)
 		l.counts[closed]--
 	}
@@ -142,20 +154,17 @@ func (l *Log) Close(seq uint32) {
 // Find returns the request with that number. Unless it is open, its Purpose is
 // none of the exported values.
 func (l *Log) Find(seq uint32) Request {
-	if r := l.entry(seq); r != nil {
-		return *r
+	if i, found := l.search(seq); found {
+		return l.entries[i]
 	}
 	return Request{}
 }
 
-// entry searches from the end, since most responses are for the latest requests.
-func (l *Log) entry(seq uint32) *Request {
-	for i := len(l.entries) - 1; i >= 0; i-- {
-		if l.entries[i].seq == seq {
-			return &l.entries[i]
-		}
-	}
-	return nil
+// search returns the index that the entry for a number has, or would have.
+func (l *Log) search(seq uint32) (i int, found bool) {
+	age := func(seq uint32) uint32 { return (l.last - seq) % protocol.FirstWatchSeq }
+	i = sort.Search(len(l.entries), func(i int) bool { return age(l.entries[i].seq) <= age(seq) })
+	return i, i < len(l.entries) && l.entries[i].seq == seq
 }
 
 func (l *Log) oldest(p Purpose) int {

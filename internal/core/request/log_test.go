@@ -18,7 +18,7 @@ func TestOtherTrafficDisplacesNoRequest(t *testing.T) {
 			most := 0
 			for p := Probe; p < closed; p++ {
 				most += limits[p]
-				for range 2 * limits[p] {
+				for range limits[p] + limits[closed] {
 					if other := l.Open(Request{Purpose: p}); p == kept {
 						l.Close(other)
 					}

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim/internal/core/params"
+	"github.com/swim-go/swim/internal/core/request"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/wire"
 )
@@ -46,6 +47,7 @@ func (sn *Sender) FinalProbe(ref wire.Ref, streamedAt time.Duration, contact wir
 // the relay itself where there can be no ping-req.
 func (sn *Sender) newRelayRequest(relay, suspect wire.Ref, seq uint32) *wire.Message {
 	if stream := sn.router.BlocksPackets(relay); stream || sn.FewPackets || sn.IndirectProbes == 0 {
+		sn.Requests.Await(seq, request.Request{Purpose: request.FinalProbe, Member: sn.table.Name(suspect)})
 		return sn.NewPing(relay, seq, stream)
 	}
 	msg := sn.out.NewPacketFor(relay, protocol.PingReq)

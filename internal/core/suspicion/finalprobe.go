@@ -69,8 +69,7 @@ func (q *Set) StartFinalProbe(ref wire.Ref, streamedAt time.Duration, contact wi
 	if f.missed >= maxMissed && streamedAt > f.at && contact != ref && !q.health.Lagging() {
 		f.responses++
 	}
-	seq = q.Requests.Open(request.Request{Purpose: request.FinalProbe, Member: q.table.Name(ref)})
-	first, missed = f.count == 0, f.missed
+	seq, first, missed = q.Requests.Next(), f.count == 0, f.missed
 	if first {
 		f.from = seq
 	}

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/swim-go/swim/internal/core"
 	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/internal/sim"
@@ -138,5 +139,56 @@ func TestSuspicionWithoutControlIsNotPassedOn(t *testing.T) {
 	b.Answer("d")
 	if again := b.Next(protocol.PingReq); len(first.Msg.Updates) != 1 || len(again.Msg.Updates) != 0 {
 		t.Errorf("the relays are told %+v, and then %+v", first.Msg.Updates, again.Msg.Updates)
+	}
+}
+
+// Where relays get pings, each of many suspects needs the ack to its own.
+func TestAcksOfRelaysCountForManySuspects(t *testing.T) {
+	b := coretest.New(t, coretest.NoProbes, func(c *core.Config) { c.IndirectProbes = 0 })
+	b.Meet("relay")
+	names := coretest.Numbered(300)
+	var joins, accusations []wire.Update
+	for _, name := range names {
+		joins = append(joins, coretest.Update(name, 0, wire.Alive, ""))
+		accusations = append(accusations, coretest.Update(name, 0, wire.Suspect, "relay"))
+	}
+	b.Answer("relay", joins...)
+	b.TickByTick(11*time.Hour, func() { // beyond the join storm
+		for _, p := range coretest.Of(protocol.Ping, b.Packets) {
+			b.Ack(p)
+		}
+	})
+	for _, name := range names {
+		b.M.Accuse(b.Now, name, 1)
+	}
+	b.Gossip("relay", accusations...)
+	for _, p := range coretest.Of(protocol.Ping, coretest.Plain(b.Until(b.Now+2700*time.Millisecond))) {
+		if p.Msg.Target == "relay" {
+			b.Ack(p)
+		}
+	}
+	b.Until(b.Now + time.Second)
+	if live := b.M.Len(); live != 2 {
+		t.Errorf("%d live members, want 2", live)
+	}
+}
+
+func TestAckOfTheSuspectIsNoResponseOfARelay(t *testing.T) {
+	for sender, want := range map[string]wire.State{"relay": wire.Failed, "a": wire.Suspect} {
+		b := coretest.New(t, coretest.NoProbes, func(c *core.Config) { c.IndirectProbes = 0 })
+		b.Meet("relay", "a")
+		b.M.Accuse(b.Now, "a", 1)
+		b.Gossip("relay", coretest.Update("a", 0, wire.Suspect, "relay"))
+		p := b.Next(protocol.Ping)
+		for _, ping := range coretest.Of(protocol.Ping, b.Packets) {
+			if ping.Msg.Target == "relay" {
+				b.Receive(sender, wire.Message{Kind: protocol.Ack, Seq: ping.Msg.Seq})
+			}
+		}
+		b.Until(p.At + time.Second)
+		b.Want("a", want, 0)
+		if late := b.M.Stats().MessagesLate; late != 0 {
+			t.Errorf("%d late responses", late)
+		}
 	}
 }

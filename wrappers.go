@@ -3,7 +3,7 @@ package swim
 import (
 	"reflect"
 
-	"github.com/swim-go/swim/internal/layer/compat"
+	"github.com/swim-go/swim/internal/guest"
 	"github.com/swim-go/swim/internal/layer/unwrap"
 	"github.com/swim-go/swim/internal/node"
 	"github.com/swim-go/swim/internal/node/port"
@@ -99,7 +99,7 @@ func (c *Config) hidden(t Transport) (all []node.Hidden) {
 		note(!hasPorts && unwrap.Holds[anyPorter](t), "Transport", "FromAnyPort", "members can get the rate limits of unknown sources",
 			"give the wrapper a method FromAnyPort() bool that is true if its packets are those of the layer in it")
 		note(!nameless && loses[rejecter](t), "Transport", "OnRejection", "rejected credentials are not logged", sayWrapped)
-		note(loses[compat.Transport](t), "Transport", "Meet", "the node cannot join a cluster of memberlist", sayWrapped)
+		note(loses[guest.Transport](t), "Transport", "Meet", "the node cannot join a cluster of memberlist", sayWrapped)
 	}
 	note(bypassesReadPacket(t), "Transport", "ReadPacket", "it is never called, since an embedded type has ReadPacketIdentity",
 		"give the wrapper a method ReadPacketIdentity too")

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim"
-	"github.com/swim-go/swim/internal/layer/compat"
+	"github.com/swim-go/swim/internal/guest"
 	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/transport"
 )
@@ -214,8 +214,8 @@ func TestStateBytesLimitsTheStateDelegate(t *testing.T) {
 	}{
 		{1000, 1000, true},
 		{1000, 1001, false},
-		{0, compat.MaxStateBytes + 1, false},
-		{compat.MaxStateBytes + 1, compat.MaxStateBytes + 1, true},
+		{0, guest.MaxStateBytes + 1, false},
+		{guest.MaxStateBytes + 1, guest.MaxStateBytes + 1, true},
 	} {
 		testenv.Virtual(t, func(t *testing.T) {
 			m, err := transport.NewMemoryNetwork(1).Listen(ownAddr)

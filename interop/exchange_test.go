@@ -10,7 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/swim-go/swim/internal/layer/compat"
+	"github.com/swim-go/swim/internal/guest"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/transport"
 	"github.com/swim-go/swim/wire"
@@ -48,7 +48,7 @@ func sides(t *testing.T, cfg Config) (a, b *side) {
 			List:       func(size int) { s.sizes = append(s.sizes, size) },
 		}
 		s.Transport = listen(t, s.tap, cfg)
-		s.Meet(compat.Host{Name: name, Members: s.list, Member: func(name string) (wire.Member, bool) {
+		s.Meet(guest.Host{Name: name, Members: s.list, Member: func(name string) (wire.Member, bool) {
 			m, ok := s.members[name]
 			return m, ok
 		}})

@@ -12,7 +12,7 @@ import (
 	"testing/iotest"
 	"time"
 
-	"github.com/swim-go/swim/internal/layer/compat"
+	"github.com/swim-go/swim/internal/guest"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/transport"
 	"github.com/swim-go/swim/wire"
@@ -26,7 +26,7 @@ func fuzzed(t testing.TB, cfg Config) *Transport {
 	}
 	members := map[string]wire.Member{"b": {Name: "b", Addr: ownAddr, Epoch: 7, Incarnation: 3, State: wire.Alive}, "c": memberC()}
 	u := listen(t, m, cfg)
-	u.Meet(compat.Host{
+	u.Meet(guest.Host{
 		Name: "b", Watches: true,
 		Member: func(name string) (wire.Member, bool) {
 			m, ok := members[name]

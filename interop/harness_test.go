@@ -5,7 +5,7 @@ import (
 	"net"
 	"testing"
 
-	"github.com/swim-go/swim/internal/layer/compat"
+	"github.com/swim-go/swim/internal/guest"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/transport"
 	"github.com/swim-go/swim/wire"
@@ -50,7 +50,7 @@ func newBenchWith(t *testing.T, cfg Config) *bench {
 	}}
 	b.Transport = listen(t, endpoint(ownAddr), cfg)
 	b.sources.add(peerAddr, "a")
-	b.Meet(compat.Host{Name: "b", Member: func(name string) (wire.Member, bool) {
+	b.Meet(guest.Host{Name: "b", Member: func(name string) (wire.Member, bool) {
 		m, ok := b.members[name]
 		return m, ok
 	}})

@@ -5,7 +5,7 @@ import (
 
 	msgpack "github.com/hashicorp/go-msgpack/v2/codec"
 
-	"github.com/swim-go/swim/internal/layer/compat"
+	"github.com/swim-go/swim/internal/guest"
 )
 
 // go-msgpack encodes and decodes the maps that occur only in streams. Packets
@@ -148,5 +148,5 @@ func appendError(b []byte, text string) []byte {
 func (in *input) reportedError() error {
 	var text string
 	readStruct(in, struct{ Error *string }{&text})
-	return &compat.Mismatch{Problem: fmt.Sprintf("the member reports: %.300q", text)}
+	return &guest.Mismatch{Problem: fmt.Sprintf("the member reports: %.300q", text)}
 }

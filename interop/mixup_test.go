@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim"
-	"github.com/swim-go/swim/internal/layer/compat"
+	"github.com/swim-go/swim/internal/guest"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/transport"
@@ -153,7 +153,7 @@ func TestNamesakeIsNoConsentToARejoin(t *testing.T) {
 			}
 		}()
 		err := b.Rejoin(t.Context(), b.members["a"])
-		if _, refused := errors.AsType[*compat.Refusal](err); !refused {
+		if _, refused := errors.AsType[*guest.Refusal](err); !refused {
 			t.Errorf("the result is %v", err)
 		}
 	})

@@ -10,7 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/swim-go/swim/internal/layer/compat"
+	"github.com/swim-go/swim/internal/guest"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/wire"
 )
@@ -35,20 +35,20 @@ const (
 var errQuestionSize = errors.New("swim: a question or its answer is too long")
 
 // Questions is called by package ops/status.
-func (t *Transport) Questions() compat.Questions { return questioner{t} }
+func (t *Transport) Questions() guest.Questions { return questioner{t} }
 
 // questions is the state of a questioner.
 type questions struct {
-	answerer atomic.Pointer[compat.Answerer]
+	answerer atomic.Pointer[guest.Answerer]
 
 	mu        sync.Mutex
 	conflicts []conflict // the latest last
 }
 
-// questioner keeps the methods of compat.Questions out of the Transport's.
+// questioner keeps the methods of guest.Questions out of the Transport's.
 type questioner struct{ t *Transport }
 
-func (q questioner) Answer(a compat.Answerer) { q.t.questions.answerer.Store(&a) }
+func (q questioner) Answer(a guest.Answerer) { q.t.questions.answerer.Store(&a) }
 
 // Ask also asks a member of which nothing is known yet. A process of memberlist
 // takes that for a ping.
@@ -58,7 +58,7 @@ func (q questioner) Ask(ctx context.Context, name string, question []byte) ([]by
 	case !ok:
 		return nil, errGone
 	case q.t.kin.lacks(&m, takesAsides):
-		return nil, compat.ErrMute
+		return nil, guest.ErrMute
 	case len(question) > maxQuestionBytes:
 		return nil, errQuestionSize
 	}
@@ -69,7 +69,7 @@ func (q questioner) Ask(ctx context.Context, name string, question []byte) ([]by
 	q.t.noteHeard(name, &ack)
 	switch data := ack.aside.data; {
 	case ack.aside.op != opQuestion:
-		return nil, compat.ErrMute
+		return nil, guest.ErrMute
 	case len(data) == 0:
 		return nil, errMalformed
 	case len(data) > 1+maxAnswerBytes:
@@ -77,9 +77,9 @@ func (q questioner) Ask(ctx context.Context, name string, question []byte) ([]by
 	case data[0] == answered:
 		return data[1:], nil
 	case data[0] == askerUnknown:
-		return nil, compat.ErrUnknown
+		return nil, guest.ErrUnknown
 	}
-	return nil, compat.ErrBusy
+	return nil, guest.ErrBusy
 }
 
 // Check sends an empty question, which any process takes for a ping at least.
@@ -94,9 +94,9 @@ func (q questioner) Check(ctx context.Context, name, addr string) error {
 		all.most = maxAckBytes
 		switch kind, _, err := t.readInput(all, false); {
 		case err != nil && len(all.data) == 0:
-			return errors.Join(compat.ErrHungUp, err)
+			return errors.Join(guest.ErrHungUp, err)
 		case isKeyError(err), kind == typeError && t.sealingKey() != nil: // a process without keys cannot open it
-			return compat.ErrKey
+			return guest.ErrKey
 		case kind != typeAck:
 			return cmp.Or(err, errMalformed)
 		}

@@ -10,7 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/swim-go/swim/internal/layer/compat"
+	"github.com/swim-go/swim/internal/guest"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/wire"
@@ -50,7 +50,7 @@ func TestOnlyLiveMembersGetAnswers(t *testing.T) {
 	b.Questions().Answer(func(question []byte) ([]byte, error) {
 		switch string(question) {
 		case "busy":
-			return nil, compat.ErrBusy
+			return nil, guest.ErrBusy
 		case "long":
 			return make([]byte, maxAnswerBytes+1), nil
 		}
@@ -120,8 +120,8 @@ func TestResponsesToQuestions(t *testing.T) {
 		err      error
 	}{
 		"answer":     {ack(answered, 'y'), "y", nil},
-		"busy":       {ack(tooBusy), "", compat.ErrBusy},
-		"unknown":    {ack(askerUnknown), "", compat.ErrUnknown},
+		"busy":       {ack(tooBusy), "", guest.ErrBusy},
+		"unknown":    {ack(askerUnknown), "", guest.ErrUnknown},
 		"empty":      {ack(), "", errMalformed},
 		"nack":       {appendNack(nil, questionSeq), "", errMalformed},
 		"long":       {ack(make([]byte, 2*maxAnswerBytes)...), "", errMalformed},
@@ -140,7 +140,7 @@ func TestAProcessOfMemberlistIsAskedOnce(t *testing.T) {
 	testenv.Virtual(t, func(t *testing.T) {
 		b := newBench(t)
 		for _, want := range []bool{true, false} {
-			if _, opened, err := b.asks(appendAck(nil, questionSeq, nil)); opened != want || !errors.Is(err, compat.ErrMute) {
+			if _, opened, err := b.asks(appendAck(nil, questionSeq, nil)); opened != want || !errors.Is(err, guest.ErrMute) {
 				t.Errorf("a stream was opened: %v, want %v; error %v", opened, want, err)
 			}
 		}

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"fmt"
 
-	"github.com/swim-go/swim/internal/layer/compat"
+	"github.com/swim-go/swim/internal/guest"
 	"github.com/swim-go/swim/wire"
 )
 
@@ -49,7 +49,7 @@ func newLimits(stateBytes int) (limits, error) {
 		state: stateBytes, unpacked: stateBytes + listRoom,
 		arriving: maxStreamBytes + (stateBytes-maxStateBytes)*3/2,
 		shared:   max(maxSharedBytes, 4*int64(stateBytes)),
-		exceeded: &compat.Mismatch{
+		exceeded: &guest.Mismatch{
 			Problem: fmt.Sprintf("a state or a message exceeds the limit of %d bytes", stateBytes), Remedy: sizeRemedy,
 		},
 	}, nil

@@ -9,7 +9,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/swim-go/swim/internal/layer/compat"
+	"github.com/swim-go/swim/internal/guest"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/wire"
 )
@@ -126,7 +126,7 @@ func (all *table) refusal(reason error) error {
 	for i := range all.rows {
 		names[all.rows[i].Name] = true
 	}
-	return &compat.Refusal{Members: names, Reason: reason}
+	return &guest.Refusal{Members: names, Reason: reason}
 }
 
 // pushPull returns the list of the member at an address. With members, it is a

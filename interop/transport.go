@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim/codec"
-	"github.com/swim-go/swim/internal/layer/compat"
+	"github.com/swim-go/swim/internal/guest"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/internal/protocol/envelope"
 	"github.com/swim-go/swim/transport"
@@ -30,7 +30,7 @@ type Transport struct {
 	// returns what the node would send to another swim node.
 	envelope *envelope.Envelope
 	codec    codec.Msgpack
-	host     compat.Host
+	host     guest.Host
 
 	requests requests
 	looks    requests // the pings of watches, which have numbers of their own
@@ -108,23 +108,23 @@ func over(s Sockets, cfg Config) (*Transport, error) {
 }
 
 // Meet is called by swim.Start.
-func (t *Transport) Meet(host compat.Host) { t.host = host }
+func (t *Transport) Meet(host guest.Host) { t.host = host }
 
 // Pace is called by the node.
-func (t *Transport) Pace() compat.Pace {
-	return compat.Pace{
+func (t *Transport) Pace() guest.Pace {
+	return guest.Pace{
 		SuspicionMult:    cmp.Or(t.cfg.SuspicionMult, 4),
 		SuspicionMaxMult: cmp.Or(t.cfg.SuspicionMaxMult, 6),
 		ForgetAfter:      cmp.Or(t.cfg.ForgetAfter, 30*time.Second),
 		Watches:          t.cfg.DirectPackets || t.cfg.datagrams(),
 		FewPackets:       t.sparing() != nil,
-		StateBytes:       cmp.Or(t.cfg.StateBytes, compat.MaxStateBytes),
+		StateBytes:       cmp.Or(t.cfg.StateBytes, guest.MaxStateBytes),
 	}
 }
 
 // sparing returns the sockets if they need few packets, and otherwise nil.
-func (t *Transport) sparing() compat.Sparing {
-	if s, ok := t.sockets.(compat.Sparing); ok && !t.cfg.datagrams() {
+func (t *Transport) sparing() guest.Sparing {
+	if s, ok := t.sockets.(guest.Sparing); ok && !t.cfg.datagrams() {
 		return s
 	}
 	return nil

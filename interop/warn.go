@@ -8,7 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/swim-go/swim/internal/layer/compat"
+	"github.com/swim-go/swim/internal/guest"
 	"github.com/swim-go/swim/wire"
 )
 
@@ -48,7 +48,7 @@ const (
 )
 
 func mismatch(problem, remedy string) error {
-	return &compat.Mismatch{Problem: problem, Remedy: remedy}
+	return &guest.Mismatch{Problem: problem, Remedy: remedy}
 }
 
 func unknownCompression(algorithm uint64) error {
@@ -95,7 +95,7 @@ func (t *Transport) warn(event, from string, err error) {
 	if t.cfg.LabelRemoved && errors.Is(err, errLabel) {
 		err = errLabelLeft // this node drops its own label too
 	}
-	m, known := errors.AsType[*compat.Mismatch](err)
+	m, known := errors.AsType[*guest.Mismatch](err)
 	switch {
 	case known && t.warnings.allow(warning{event, m.Problem}):
 		t.host.Warn(event, "from", from, "error", m.Problem, "remedy", t.remedy(m))
@@ -106,7 +106,7 @@ func (t *Transport) warn(event, from string, err error) {
 
 // remedy returns the remedy for a warning. It offers anyLabelRemedy only once,
 // since that also admits other clusters.
-func (t *Transport) remedy(m *compat.Mismatch) string {
+func (t *Transport) remedy(m *guest.Mismatch) string {
 	if m == errLabelLeft && !t.warnings.anyLabel.Swap(true) {
 		return anyLabelRemedy
 	}
@@ -116,7 +116,7 @@ func (t *Transport) remedy(m *compat.Mismatch) string {
 // warnOfStream logs an error in the content of a stream. Streams that end early
 // are common, and the node counts them.
 func (t *Transport) warnOfStream(conn net.Conn, err error) {
-	if _, ok := errors.AsType[*compat.Mismatch](err); ok {
+	if _, ok := errors.AsType[*guest.Mismatch](err); ok {
 		t.warn("dropped a stream", fmt.Sprint(conn.RemoteAddr()), err)
 	}
 }
@@ -130,7 +130,7 @@ const explainTime = 100 * time.Millisecond
 // and other programs get no response.
 func (a *accepted) receiveOrExplain() (*wire.Message, error) {
 	request, err := a.receive()
-	if m, ok := errors.AsType[*compat.Mismatch](err); ok && m != errLabel && m != errMalformed && m != errOtherName {
+	if m, ok := errors.AsType[*guest.Mismatch](err); ok && m != errLabel && m != errMalformed && m != errOtherName {
 		_ = a.conn.SetWriteDeadline(time.Now().Add(explainTime))
 		_, _ = a.conn.Write(a.t.wrapStream(appendError(nil, m.Error()), false))
 	}

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim/internal/core/step"
-	"github.com/swim-go/swim/internal/layer/compat"
+	"github.com/swim-go/swim/internal/guest"
 	"github.com/swim-go/swim/internal/node/directory"
 	"github.com/swim-go/swim/internal/node/support"
 	"github.com/swim-go/swim/internal/protocol"
@@ -51,7 +51,7 @@ type search struct {
 	*support.Env
 	node      *Node
 	cfg       *Config
-	guest     compat.Transport
+	guest     guest.Transport
 	directory *directory.Directory
 
 	lost      lostMembers
@@ -232,7 +232,7 @@ func (s *search) needsJoin(m *wire.Member) bool {
 // back.
 func (s *search) endRejoin(m *wire.Member, err error) {
 	now, step := s.Elapsed(), s.step()
-	if refusal, ok := errors.AsType[*compat.Refusal](err); ok {
+	if refusal, ok := errors.AsType[*guest.Refusal](err); ok {
 		refusal.Members[m.Name] = true
 		s.lost.backOff(now, refusal.Members, refusedSteps*step, maxRefusedSteps*step)
 		s.Log.Info("a failed member responds, but stays apart", "member", m.Name, "addr", m.Addr, "reason", err)

@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/swim-go/swim/internal/layer/compat"
+	"github.com/swim-go/swim/internal/guest"
 	"github.com/swim-go/swim/internal/node/cause"
 	"github.com/swim-go/swim/internal/node/delivery"
 	"github.com/swim-go/swim/internal/node/directory"
@@ -23,15 +23,15 @@ func Inspect(n *Node) Inspector { return Inspector{n} }
 
 // Guest describes a node in a cluster of another protocol.
 type Guest struct {
-	compat.Questions
-	Pace compat.Pace
+	guest.Questions
+	Pace guest.Pace
 	// StreamTimeout is the maximum time to answer a question.
 	StreamTimeout time.Duration
 }
 
 // Guest returns nil unless the node is a guest with a way for questions.
 func (i Inspector) Guest() *Guest {
-	t, ok := i.node.layers.Guest.(interface{ Questions() compat.Questions })
+	t, ok := i.node.layers.Guest.(interface{ Questions() guest.Questions })
 	if !ok {
 		return nil
 	}

@@ -11,7 +11,7 @@ import (
 
 	"github.com/swim-go/swim"
 	"github.com/swim-go/swim/internal/control"
-	"github.com/swim-go/swim/internal/layer/compat"
+	"github.com/swim-go/swim/internal/guest"
 	"github.com/swim-go/swim/internal/node"
 	"github.com/swim-go/swim/tags"
 )
@@ -85,7 +85,7 @@ func (s *Status) answerGuest(question []byte) ([]byte, error) {
 	}
 	delay, ok := s.guest.reserve(cost)
 	if err != nil || !ok {
-		return nil, compat.ErrBusy
+		return nil, guest.ErrBusy
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), min(q.Wait, s.guest.StreamTimeout))
 	defer cancel()

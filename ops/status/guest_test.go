@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim"
-	"github.com/swim-go/swim/internal/layer/compat"
+	"github.com/swim-go/swim/internal/guest"
 	"github.com/swim-go/swim/internal/node"
 	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/interop"
@@ -133,8 +133,8 @@ func TestDeclinedQuestions(t *testing.T) {
 			r.addAnswer("eva", nil, err)
 		}
 	}
-	wantFindings(t, "busy", declines(compat.ErrBusy), "*BUSY too many questions arrive at eva")
-	wantFindings(t, "unknown", declines(compat.ErrUnknown), "VIEWS ada is not among the live members known to eva")
+	wantFindings(t, "busy", declines(guest.ErrBusy), "*BUSY too many questions arrive at eva")
+	wantFindings(t, "unknown", declines(guest.ErrUnknown), "VIEWS ada is not among the live members known to eva")
 }
 
 func TestGuestsAnswerAtALimitedRate(t *testing.T) {

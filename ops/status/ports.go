@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim"
-	"github.com/swim-go/swim/internal/layer/compat"
+	"github.com/swim-go/swim/internal/guest"
 	"github.com/swim-go/swim/internal/node/cause"
 )
 
@@ -38,9 +38,9 @@ func portStateOf(err error) portState {
 	switch {
 	case err == nil:
 		return portResponds
-	case errors.Is(err, compat.ErrKey):
+	case errors.Is(err, guest.ErrKey):
 		return portOtherKey
-	case errors.Is(err, compat.ErrHungUp):
+	case errors.Is(err, guest.ErrHungUp):
 		return portHangsUp
 	case cause.PortClosed(err):
 		return portClosed

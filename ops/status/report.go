@@ -13,7 +13,7 @@ import (
 
 	"github.com/swim-go/swim"
 	"github.com/swim-go/swim/internal/control"
-	"github.com/swim-go/swim/internal/layer/compat"
+	"github.com/swim-go/swim/internal/guest"
 	"github.com/swim-go/swim/internal/node"
 	"github.com/swim-go/swim/query"
 )
@@ -219,9 +219,9 @@ func (r *Report) readView(name string, v *View, answer []byte) error {
 
 func (r *Report) addAnswer(name string, v *View, err error) {
 	switch {
-	case errors.Is(err, query.ErrUnhandled), errors.Is(err, compat.ErrMute):
+	case errors.Is(err, query.ErrUnhandled), errors.Is(err, guest.ErrMute):
 		r.Mute = append(r.Mute, name)
-	case errors.Is(err, errBadView), errors.Is(err, compat.ErrBusy), errors.Is(err, compat.ErrUnknown):
+	case errors.Is(err, errBadView), errors.Is(err, guest.ErrBusy), errors.Is(err, guest.ErrUnknown):
 		r.Silent, r.declined[name] = append(r.Silent, name), err
 	case err != nil:
 		r.Silent = append(r.Silent, name)

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim"
-	"github.com/swim-go/swim/internal/layer/compat"
+	"github.com/swim-go/swim/internal/guest"
 )
 
 // guest reports whether the cluster is one of memberlist.
@@ -96,9 +96,9 @@ func findDeclined(e *examination) {
 	var busy, unaware, malformed []string
 	for _, name := range e.Silent {
 		switch err := e.declined[name]; {
-		case errors.Is(err, compat.ErrBusy):
+		case errors.Is(err, guest.ErrBusy):
 			busy = append(busy, name)
-		case errors.Is(err, compat.ErrUnknown):
+		case errors.Is(err, guest.ErrUnknown):
 			unaware = append(unaware, name)
 		case errors.Is(err, errBadView):
 			malformed = append(malformed, name)

@@ -3,7 +3,7 @@ package port
 import (
 	"reflect"
 
-	"github.com/swim-go/swim/internal/layer/compat"
+	"github.com/swim-go/swim/internal/guest"
 	"github.com/swim-go/swim/internal/layer/idcache"
 	"github.com/swim-go/swim/internal/layer/unwrap"
 	"github.com/swim-go/swim/internal/protocol/envelope"
@@ -20,7 +20,7 @@ type Layers struct {
 	Transport Transport
 	Envelope  *envelope.Envelope // has the Sealer, if there is one
 	Streams   StreamTransport    // nil if the Transport has no streams
-	Guest     compat.Transport   // nil unless the cluster has another protocol
+	Guest     guest.Transport    // nil unless the cluster has another protocol
 
 	// readPacket reads the next packet. The identity of its sender is "" unless
 	// tellsNames is set.
@@ -76,7 +76,7 @@ func ReadLayers(t Transport, sealer envelope.Sealer, cluster string) *Layers {
 		},
 	}
 	l.Streams, _ = t.(StreamTransport)
-	l.Guest, _ = unwrap.Find[compat.Transport](t)
+	l.Guest, _ = unwrap.Find[guest.Transport](t)
 	_, l.inMemory = t.(*transport.Memory)
 	l.OverMemory = unwrap.Holds[*transport.Memory](t)
 	l.findNames(t)

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/swim-go/swim/internal/files/secret"
-	"github.com/swim-go/swim/internal/layer/compat"
+	"github.com/swim-go/swim/internal/guest"
 	"github.com/swim-go/swim/internal/net/address"
 	"github.com/swim-go/swim/internal/net/netaddr"
 	"github.com/swim-go/swim/internal/node/cause"
@@ -77,7 +77,7 @@ func (j *Joiner) explainSeed(s seed, err error) error {
 	if s.member != "" {
 		name += fmt.Sprintf(" (%q in the snapshot)", s.member)
 	}
-	if _, explained := errors.AsType[*compat.Mismatch](err); explained || errors.Is(err, cause.ErrNotMerged) {
+	if _, explained := errors.AsType[*guest.Mismatch](err); explained || errors.Is(err, cause.ErrNotMerged) {
 		return seedError{fmt.Errorf("seed %s: %w", name, err), answered}
 	}
 	var byPeer cause.Refusal

@@ -1,6 +1,9 @@
-// Package compat connects a node to a transport that makes it a member of a
-// cluster with another protocol, such as that of package interop.
-package compat
+// Package guest connects a node to a transport that makes it a member of a
+// cluster with another protocol, such as that of package interop. That is the
+// memberlist compatibility mode.
+//
+// Released methods of interop.Transport name its types, so it cannot move.
+package guest
 
 import (
 	"context"

@@ -1,4 +1,4 @@
-package compat
+package guest
 
 // Mismatch is the reason why a transport cannot use a message. It has its own
 // remedy, so the node adds no guess about the network.

@@ -2,7 +2,7 @@ module github.com/swim-go/swim/ops/otel
 
 go 1.26.0
 
-require github.com/swim-go/swim v0.0.0-20261229141620-4c21b42661ce
+require github.com/swim-go/swim v0.0.0-20261229202050-514df00f52b1
 
 require (
 	go.opentelemetry.io/otel v1.48.0

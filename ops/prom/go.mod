@@ -4,7 +4,7 @@ go 1.26.0
 
 require (
 	github.com/prometheus/client_golang v1.25.0
-	github.com/swim-go/swim v0.0.0-20261229141620-4c21b42661ce
+	github.com/swim-go/swim v0.0.0-20261229202050-514df00f52b1
 )
 
 require (

@@ -42,23 +42,3 @@ func TestRelayForwardsNoAckOfAnotherProcess(t *testing.T) {
 		}
 	}
 }
-
-// A probe has a digest, and shows that the announced address works again. Only the
-// ping of the check is for the address that is being tried.
-func TestOnlyItsOwnPingEndsATrial(t *testing.T) {
-	for digest, want := range map[uint32]string{0: "other", 77: coretest.Addr("self")} {
-		b := coretest.New(t)
-		b.M.CheckAddress(b.Now, coretest.Addr("b"))
-		b.Collect()
-		seq := coretest.Of(protocol.PingReq, b.Packets)[0].Msg.Seq
-		for range 3 {
-			b.Receive("b", wire.Message{Kind: protocol.Nack, Seq: seq, Target: "self"})
-		}
-		b.M.SetOtherAddrs(b.Now, []string{"other"})
-		ping := wire.Message{Kind: protocol.Ping, Seq: 1, Target: "self"}
-		*protocol.ViewDigest(&ping) = digest
-		if b.Receive("b", ping); b.M.Local().Addr != want {
-			t.Errorf("after a ping with the digest %d it announces %s, want %s", digest, b.M.Local().Addr, want)
-		}
-	}
-}

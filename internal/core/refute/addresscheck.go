@@ -48,6 +48,7 @@ type addressCheck struct {
 	seq      uint32 // of all its requests, 0 if there is no check
 	to       string // "" requests each ping from a random member
 	trial    string // the address to check in place of the announced one; see move.go
+	accused  bool   // during this trial, so checkAsSuspect follows it
 	sure     bool   // to is known to lead to a member
 	most     int    // the maximum number of requests
 	sent     int
@@ -161,6 +162,17 @@ func (r *Refuter) checkUnpinged(to string) {
 	}
 }
 
+// checkAsSuspect asks several members whether any of them reaches the announced
+// address. It waits for the end of a trial: a ping does not tell at which
+// address it has arrived, so that of the trial would prove the announced one.
+func (r *Refuter) checkAsSuspect() {
+	if r.reach.check.trial != "" {
+		r.reach.check.accused = true
+		return
+	}
+	r.startCheck("", suspectTries)
+}
+
 func (r *Refuter) startCheck(to string, tries int) {
 	r.reach.check = addressCheck{seq: r.Requests.Next(), to: to, most: tries, nextAt: r.Now()}
 	r.advanceCheck()
@@ -246,6 +258,8 @@ func (r *Refuter) endCheck() {
 	}
 	if c.trial == "" {
 		r.admitSuspicion()
+	} else if c.accused {
+		r.checkAsSuspect()
 	}
 	r.tryOtherAddr()
 }

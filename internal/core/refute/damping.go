@@ -126,7 +126,7 @@ func (r *Refuter) withholdRefutation(u *wire.Update) {
 	p.incarnation, p.accuser = max(p.incarnation, u.Incarnation), r.table.KeepName(r.In.Sender)
 	if !p.unreached {
 		p.waiting, p.unreached = true, true
-		r.startCheck("", suspectTries)
+		r.checkAsSuspect()
 	}
 }
 

@@ -123,6 +123,9 @@ func (n *Node) publish(e *step.Event, in *port.Inbound) {
 		n.states.begin(e.After, false)
 	case step.AddressChecked:
 		n.addressChecked(e)
+	case step.Isolated:
+		n.logEvent(e)
+		n.seekIfUnreached()
 	case step.Conflicted:
 		n.Log.Warn("another process uses this node's name", "name", e.After.Name, "addr", e.After.Addr)
 	default:

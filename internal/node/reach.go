@@ -69,6 +69,15 @@ func (n *Node) addressChecked(e *step.Event) {
 	}
 }
 
+// seekIfUnreached lets an isolated node contact its seeds now, if the members
+// cannot find it. Other nodes wait for their next round: after a short outage
+// of the network, all of them would fetch the member list from the seeds.
+func (n *Node) seekIfUnreached() {
+	if n.seeker != nil && (!n.machine.Reached() || n.machine.Unreached()) {
+		n.seeker.Wake()
+	}
+}
+
 // noteSharedAddress warns of a member that announces the address of this node. It
 // has to be the sender of the message in: otherwise it may be an ended process that
 // had the address before. No check can tell, since its requests come back here.

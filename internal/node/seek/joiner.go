@@ -15,6 +15,7 @@ import (
 	"github.com/swim-go/swim/internal/node/cause"
 	"github.com/swim-go/swim/internal/node/directory"
 	"github.com/swim-go/swim/internal/node/port"
+	"github.com/swim-go/swim/internal/node/snapshot"
 	"github.com/swim-go/swim/internal/node/support"
 )
 
@@ -22,6 +23,9 @@ import (
 // concurrently.
 type Node interface {
 	Situation() bootstrap.Situation // bootstrap.Gone if the node is closed
+	// DeleteAnswered removes the members that have answered a probe, as
+	// slices.DeleteFunc does.
+	DeleteAnswered(members []snapshot.Member) []snapshot.Member
 	// Knock asks in a packet whether a node runs at addr. responded is called at
 	// most once, under the node's lock, and must not block.
 	Knock(ctx context.Context, addr string, responded func()) error

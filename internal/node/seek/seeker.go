@@ -1,11 +1,9 @@
 package seek
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"sync/atomic"
 	"time"
@@ -37,10 +35,14 @@ type Seeker struct {
 	seeds    []string                                // Config.Seeds
 	discover func(context.Context) ([]string, error) // Config.Discover, or nil
 	snapshot *snapshot.Keeper                        // or nil
+	wake     chan struct{}                           // has a token if the next round should begin now
 	calling  chan struct{}                           // has a token while discover is called
 	// waited is the number of rounds in a row that had no time for an
 	// address.
 	waited map[string]int
+	// unanswered has the members of the snapshot as it was at the start, until
+	// they have answered a probe; see earlierAddrs.
+	unanswered []snapshot.Member
 
 	tried, only atomic.Bool // see Tried and OnlySelf
 
@@ -55,15 +57,23 @@ type Seeker struct {
 // NewSeeker returns a Seeker that does nothing until Seek. discover and kept may
 // be nil.
 func NewSeeker(j *Joiner, seeds []string, discover func(context.Context) ([]string, error), kept *snapshot.Keeper) *Seeker {
-	return &Seeker{Joiner: j, seeds: seeds, discover: discover, snapshot: kept, calling: make(chan struct{}, 1), retries: make(support.Retries)}
+	return &Seeker{
+		Joiner: j, seeds: seeds, discover: discover, snapshot: kept, unanswered: slices.Clone(kept.Members()),
+		wake: make(chan struct{}, 1), calling: make(chan struct{}, 1), retries: make(support.Retries),
+	}
 }
 
 // Seek contacts seeds until the node closes or has left, or, if the interval is
 // negative, until it has found another member.
 func (s *Seeker) Seek(interval time.Duration) {
 	defer s.ended.Store(true)
+	stop := context.AfterFunc(s.Context, s.Wake)
+	defer stop()
 	schedule, failed := bootstrap.NewSeedSchedule(interval), false
-	for {
+	for s.Context.Err() == nil {
+		if len(s.unanswered) > 0 {
+			s.unanswered = s.Node.DeleteAnswered(s.unanswered)
+		}
 		switch schedule.Begin(s.Node.Situation()) {
 		case bootstrap.NoMoreRounds:
 			return
@@ -73,9 +83,15 @@ func (s *Seeker) Seek(interval time.Duration) {
 		case bootstrap.FindCluster:
 			failed = !s.findCluster(failed)
 		}
-		if !s.retries.Sleep(schedule.End(s.Node.Situation(), failed, s.Random), s.Closing, s.retry) {
-			return
-		}
+		s.retries.Sleep(schedule.End(s.Node.Situation(), failed, s.Random), s.wake, s.retry)
+	}
+}
+
+// Wake ends the pause before the next round. It does not block.
+func (s *Seeker) Wake() {
+	select {
+	case s.wake <- struct{}{}:
+	default:
 	}
 }
 
@@ -186,26 +202,6 @@ func (s *Seeker) lookAround() {
 	}
 }
 
-// likely returns the remembered members that are worth a stream: those that respond
-// to a packet, or else one, since packets may be blocked. Most are gone for good.
-func (s *Seeker) likely(ctx context.Context, absent []seed) (likely []seed) {
-	if len(absent) <= 1 {
-		return absent
-	}
-	responded := make(chan seed, crowd)
-	for _, a := range absent[:min(len(absent), crowd)] {
-		_ = s.Node.Knock(ctx, a.addr, func() { responded <- a }) // after an error, it does not respond
-	}
-	support.Sleep(Knocks*KnockInterval, ctx.Done())
-	for len(responded) > 0 {
-		likely = append(likely, <-responded)
-	}
-	if likely == nil {
-		return absent[:1]
-	}
-	return likely
-}
-
 // contact exchanges member lists with the seeds until enough of them have
 // accepted this node. It returns their number, and calls own for each of the user's
 // seeds that is this node; see contact.decides. Seeds that it had no time for come first
@@ -259,25 +255,6 @@ func (s *Seeker) lookUp(ctx context.Context) ([]seed, []error) {
 	}
 	s.empty.Store(&empty)
 	return found, problems
-}
-
-// remembered returns the addresses in the snapshot that are neither among the given
-// seeds nor present, in random order.
-func (s *Seeker) remembered(ctx context.Context, given []seed, present func(seed) bool) []seed {
-	names := make(map[string]string)
-	for _, m := range slices.Backward(s.snapshot.Members()) { // live members are first, and win
-		if !present(seed{addr: m.Addr, member: m.Name}) {
-			names[m.Addr] = cmp.Or(m.Name, m.Addr)
-		}
-	}
-	for _, g := range given {
-		delete(names, g.addr)
-	}
-	found, _ := s.resolveSome(ctx, slices.Sorted(maps.Keys(names)))
-	for i := range found {
-		found[i].member = names[found[i].text]
-	}
-	return found
 }
 
 // resolveSome returns the addresses of seeds, in random order. If there are too

@@ -27,18 +27,19 @@ func (r Retries) Request(ctx context.Context) {
 const minRetryPause = 100 * time.Millisecond
 
 // Sleep waits for d, and calls retry for each request meanwhile. It returns
-// false if closing was closed first.
-func (r Retries) Sleep(d time.Duration, closing <-chan struct{}, retry func()) bool {
+// false if it receives from end first.
+func (r Retries) Sleep(d time.Duration, end <-chan struct{}, retry func()) bool {
 	timer := time.NewTimer(d)
 	defer timer.Stop()
 	for last := (time.Time{}); ; {
 		select {
 		case <-timer.C:
 			return true
-		case <-closing:
+		case <-end:
 			return false
 		case done := <-r:
-			if pause := minRetryPause - time.Since(last); pause > 0 && !Sleep(pause, closing) {
+			if pause := minRetryPause - time.Since(last); pause > 0 && !Sleep(pause, end) {
+				close(done)
 				return false
 			}
 			retry()

@@ -21,7 +21,7 @@ func (r *run) equip(p *process, pl *place, early time.Duration) {
 	p.machine.Ahead.Store(int64(pl.ahead))
 	own, comes := p.socket.host.addr, time.Now().Add(early)
 	if early > 0 {
-		p.socket.chosen = fmt.Sprintf("192.168.0.%d:7946", p.place+1)
+		p.socket.chosen = wrongAddr(p.place)
 	}
 	p.machine.Addrs = func() []string {
 		if time.Now().Before(comes) {
@@ -36,6 +36,9 @@ func (r *run) equip(p *process, pl *place, early time.Duration) {
 		}
 	}
 }
+
+// wrongAddr returns the address that a process announces if it starts early.
+func wrongAddr(place int) string { return fmt.Sprintf("192.168.0.%d:7946", place+1) }
 
 // stepClock sets the error of the wall clock at a place.
 func (r *run) stepClock(at int, ahead time.Duration) {

@@ -136,6 +136,9 @@ func noFalseFailure(h *history) string {
 		if overlaps(q.pauses, from, e.at) || overlaps(q.delayed, from, e.at) {
 			continue
 		}
+		if p.wrong.has(e.at) && e.Member.Addr == wrongAddr(q.place) {
+			continue
+		}
 		if h.always(from, e.at, func(ph *phase) bool { return h.quality(ph, p.place, q.place) == good }) {
 			return describeFailure(p, e) + " over a good link"
 		}

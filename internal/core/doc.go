@@ -37,28 +37,34 @@
 //   - An epoch tells the processes of one member apart.
 //   - SWIM's Confirm is the state Failed. To confirm means what it does in
 //     Lifeguard: a further accuser suspects the same member independently.
-//   - A cause is what an accuser has found: Silent, Paused or Ended, in
+//   - A cause is what an accuser has found: Silent (no answer), Paused (the
+//     host still accepts streams) or Ended (the process is gone), in
 //     increasing order.
 //   - A packet is a datagram, and a stream is a connection, such as TCP.
-//   - A digest, or view, is a hash of the live members.
+//   - A digest is a hash of the live members. Some fields call it view, which
+//     has nothing to do with package view.
 //   - A node is isolated if no member has answered it for five periods. A member
 //     is locally failed if only the users of this node see it as failed.
 //   - A cluster is large above 65 members.
+//   - Names such as views-agree are the guarantees in docs/guarantees.md.
 //
 // # Extensions
 //
 // Everything else answers faults that the papers leave out. The fields of
 // [Machine] are in two groups. The path calls the services directly. It calls
-// the extensions only where machine.go passes on an input, and at the occasions
-// in extensions.go, whose names begin with "on". Skip those calls on a first
-// reading, and also the branches for FewPackets, LoneTime and LeastSuspicion,
-// which are set only in a cluster of memberlist.
+// the extensions only where machine.go and receive.go pass on an input, and at
+// the occasions in extensions.go, whose names begin with "on".
+//
+// On a first reading, follow only onSuspicionDue. It sends the final probe,
+// without which no suspicion expires; suspicion/deferral.go has that rule. Skip
+// the branches for FewPackets, LoneTime and LeastSuspicion, which are set only
+// in a cluster of memberlist.
 //
 // Each package below this one says in its comment what it is for, and
 // ARCHITECTURE.md has the list. A few extensions are files of this package,
 // because they change rows or probes:
 //
-//	verify.go        accusations from the other side of a partition
+//	verify.go        pinging a member before believing an accusation
 //	crash.go         processes whose end package watch has seen
 //	transmission.go  pings that were not sent, or wait for a connection
 //	deferral.go      probes whose failure says nothing about the target

@@ -9,10 +9,9 @@ import (
 )
 
 const (
-	// MinSeedPause is the time after which a node without other members
-	// contacts the seeds again. It doubles up to swim.Timing.SeedInterval: at a
-	// start the seeds may be a second late, and later they may be down for a
-	// day.
+	// MinSeedPause is the first pause of a node without other members. Each
+	// round doubles the pause, up to swim.Timing.SeedInterval: at a start the
+	// seeds may be a second late, and later they may be down for a day.
 	MinSeedPause = time.Second
 	// EnoughSeeds is the number of seeds that have to accept a node without
 	// other members. It contacts all seeds until then. Other nodes contact at

@@ -12,10 +12,10 @@ import (
 // damping delays the return of a member that is declared failed repeatedly.
 // Without it, a node that receives nothing for 20 s of every 40 s would refute
 // each time, and all members would see it fail and return without end. The
-// first refutation is immediate. Each further one within a short time takes
-// twice as long, and the delay starts again with each new problem. The member
-// itself waits, so the others need no record of it, and its operator can end
-// the delay by a restart.
+// first refutation is immediate. The second within a short time waits for
+// ReturnDelay, and each further one doubles that. The delay starts again with
+// each new problem. The member itself waits, so the others need no record of
+// it, and its operator can end the delay by a restart.
 type damping struct {
 	failures    int           // recent ones
 	last        time.Duration // time of the last failure declaration

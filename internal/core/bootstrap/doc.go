@@ -7,5 +7,5 @@
 // The schedule is no part of the Machine. A node and the simulator both follow
 // it, and each does the look-ups and joins in its own way. Its invariant is
 // that the pause between two rounds exceeds SeedInterval by at most a quarter.
-// If SeedInterval is negative, the value from [params.LAN] counts.
+// If SeedInterval is turned off, the value from [params.LAN] counts.
 package bootstrap

@@ -65,10 +65,10 @@ type SeedSchedule struct {
 	settled bool
 }
 
-// NewSeedSchedule returns the schedule for a swim.Timing.SeedInterval. With a
-// negative interval, the search ends when the node has found another member.
+// NewSeedSchedule returns the schedule for a SeedInterval. Unless that is
+// positive, the search ends when the node has found another member.
 func NewSeedSchedule(interval time.Duration) SeedSchedule {
-	s := SeedSchedule{longest: interval, once: interval < 0, pause: MinSeedPause}
+	s := SeedSchedule{longest: interval, once: interval <= 0, pause: MinSeedPause}
 	if s.once {
 		s.longest = params.LAN().SeedInterval
 	}

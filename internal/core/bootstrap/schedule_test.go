@@ -42,6 +42,7 @@ func TestSeedSchedule(t *testing.T) {
 			{connected, look, false, connected, 4},
 			{before: bootstrap.Gone, work: stop},
 		}},
+		"turned off in Params":   {0, []round{{alone, find, true, alone, 1}, {before: connected, work: stop}}},
 		"until the first member": {-1, []round{{alone, find, true, alone, 1}, {before: connected, work: stop}}},
 	} {
 		s, rng := bootstrap.NewSeedSchedule(test.interval), rand.New(rand.NewPCG(1, 1))

@@ -20,6 +20,7 @@ type addressCheck struct {
 	// the packets that it gets from this node.
 	by, seen string
 	sharer   Member // the last one that has announced the same address
+	sought   string // the announced address for which seekIfUnreached has last acted
 }
 
 // checkAddress starts a check through the node at an address, unless this node
@@ -72,8 +73,14 @@ func (n *Node) addressChecked(e *step.Event) {
 // seekIfUnreached lets an isolated node contact its seeds now, if the members
 // cannot find it. Other nodes wait for their next round: after a short outage
 // of the network, all of them would fetch the member list from the seeds.
+//
+// It does so once for each address. If that stays wrong, another isolation
+// follows each join.
 func (n *Node) seekIfUnreached() {
-	if n.seeker != nil && (!n.machine.Reached() || n.machine.Unreached()) {
+	addr := n.machine.Local().Addr
+	reached := n.machine.Reached() && !n.machine.Unreached()
+	if n.seeker != nil && !reached && addr != n.check.sought {
+		n.check.sought = addr
 		n.seeker.Wake()
 	}
 }

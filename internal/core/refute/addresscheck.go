@@ -48,7 +48,7 @@ type addressCheck struct {
 	seq      uint32 // of all its requests, 0 if there is no check
 	to       string // "" requests each ping from a random member
 	trial    string // the address to check in place of the announced one; see move.go
-	accused  bool   // during this trial, so checkAsSuspect follows it
+	accused  bool   // this node was accused during the trial; see checkAsSuspect
 	sure     bool   // to is known to lead to a member
 	most     int    // the maximum number of requests
 	sent     int

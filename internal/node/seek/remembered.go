@@ -11,13 +11,24 @@ import (
 )
 
 // remembered returns the addresses from the snapshot that are neither among the
-// given seeds nor present. Earlier addresses come last, and otherwise the order
-// is random.
+// given seeds nor present, in random order.
 func (s *Seeker) remembered(ctx context.Context, given []seed, present func(seed) bool) []seed {
-	members := s.snapshot.Members()
-	latest := s.resolveMembers(ctx, members, given, present)
-	earlier := s.resolveMembers(ctx, earlierAddrs(s.unanswered, members), slices.Concat(given, latest), present)
-	return append(latest, earlier...)
+	latest := s.snapshot.Members()
+	members := slices.Concat(latest, earlierAddrs(s.unanswered, latest))
+	names := make(map[string]string)
+	for _, m := range slices.Backward(members) { // live members are first, and win
+		if !present(seed{addr: m.Addr, member: m.Name}) {
+			names[m.Addr] = cmp.Or(m.Name, m.Addr)
+		}
+	}
+	for _, g := range given {
+		delete(names, g.addr)
+	}
+	found, _ := s.resolveSome(ctx, slices.Sorted(maps.Keys(names)))
+	for i := range found {
+		found[i].member = names[found[i].text]
+	}
+	return found
 }
 
 // earlierAddrs returns the members of an old snapshot that have another address
@@ -41,25 +52,6 @@ func earlierAddrs(old, latest []snapshot.Member) (earlier []snapshot.Member) {
 		}
 	}
 	return earlier
-}
-
-// resolveMembers returns the addresses of members that are neither among the
-// given seeds nor present, in random order.
-func (s *Seeker) resolveMembers(ctx context.Context, members []snapshot.Member, given []seed, present func(seed) bool) []seed {
-	names := make(map[string]string)
-	for _, m := range slices.Backward(members) { // live members are first, and win
-		if !present(seed{addr: m.Addr, member: m.Name}) {
-			names[m.Addr] = cmp.Or(m.Name, m.Addr)
-		}
-	}
-	for _, g := range given {
-		delete(names, g.addr)
-	}
-	found, _ := s.resolveSome(ctx, slices.Sorted(maps.Keys(names)))
-	for i := range found {
-		found[i].member = names[found[i].text]
-	}
-	return found
 }
 
 // likely returns the remembered members that are worth a stream: those that respond

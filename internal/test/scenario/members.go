@@ -136,7 +136,7 @@ func noFalseFailure(h *history) string {
 		if overlaps(q.pauses, from, e.at) || overlaps(q.delayed, from, e.at) {
 			continue
 		}
-		if p.wrong.has(e.at) && e.Member.Addr == wrongAddr(q.place) {
+		if p.wrong.has(e.at) && p.isolated(e.at) && e.Member.Addr == wrongAddr(q.place) {
 			continue
 		}
 		if h.always(from, e.at, func(ph *phase) bool { return h.quality(ph, p.place, q.place) == good }) {
@@ -199,7 +199,8 @@ func goneIsDropped(h *history) string {
 					continue
 				}
 				relays := func(q *record) bool { return q != p && sides.same(p, q) && p.knew(q, from) && !q.wrong.has(from) }
-				if limit == h.goneLimit && !slices.ContainsFunc(h.processes, relays) {
+				lost := p.wrong.has(t) && p.isolated(t)
+				if limit == h.goneLimit && (lost || !slices.ContainsFunc(h.processes, relays)) {
 					continue
 				}
 				for _, q := range h.processes {

@@ -2,7 +2,7 @@ module github.com/swim-go/swim/transport/quic
 
 go 1.26.0
 
-require github.com/swim-go/swim v0.0.0-20261229202050-514df00f52b1
+require github.com/swim-go/swim v0.0.0-20261230000709-9fbf1d40b63b
 
 require (
 	github.com/quic-go/quic-go v0.67.0

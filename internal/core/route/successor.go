@@ -51,8 +51,23 @@ func (rt *Router) GossipTargets(n int, fresh bool) []wire.Ref {
 	if !fresh || !rt.Cfg.RingNews || len(targets) < 2 {
 		return targets
 	}
-	rt.Prefer(targets, rt.successor.find(rt.table), wire.Self)
+	next := rt.successor.find(rt.table)
+	rt.Prefer(targets, next, wire.Self)
+	if rt.table.LocallyFailed(next) { // it is likely gone, and would break the ring
+		rt.Prefer(targets, rt.successor.findSeenAlive(rt.table), wire.Self)
+	}
 	return targets
+}
+
+// findSeenAlive is find among the members that the users see as alive.
+func (s *successor) findSeenAlive(t *member.Table) wire.Ref {
+	seen := successor{position: s.position}
+	for ref := range t.Refs() {
+		if t.Row(ref).SeenAlive() {
+			seen.consider(t, ref)
+		}
+	}
+	return seen.ref
 }
 
 // find returns the alive member that follows this node on the ring, or

@@ -62,3 +62,19 @@ func TestSuccessorIsTheNextOnTheRing(t *testing.T) {
 type ringOnly struct{ coretest.InOrder }
 
 func (*ringOnly) Next(*rand.Rand) (wire.Ref, bool) { return 0, false }
+
+// The rows of members that a node has given up are still alive, but the ring
+// has to lead to the member that has joined since.
+func TestNewsPassesMembersThatWereGivenUp(t *testing.T) {
+	b := coretest.New(t, func(c *core.Config) { c.RingNews = true })
+	b.Meet(coretest.Numbered(60)...)
+	b.Until(b.Now + 40*time.Second)
+	b.Answer("new", coretest.Update("new", 0, wire.Alive, ""))
+	b.Answer("new")
+	b.Want("new", wire.Alive, 0)
+	b.M.SetMeta(b.Now, "news")
+	b.Collect()
+	if to := b.Next(protocol.Gossip).To; to != coretest.Addr("new") {
+		t.Errorf("the news first goes to the member %s, which was given up", to)
+	}
+}

@@ -2,7 +2,7 @@ module github.com/swim-go/swim/transport/quic
 
 go 1.26.0
 
-require github.com/swim-go/swim v0.0.0-20261230005934-d4501f9d5133
+require github.com/swim-go/swim v0.0.0-20261230010844-c86c4afcfa48
 
 require (
 	github.com/quic-go/quic-go v0.67.0

@@ -56,7 +56,8 @@ func (t *Editor) Reserve(n int) {
 // Only core.Machine.setState calls it.
 func (t *Editor) Set(ref wire.Ref, u *wire.Update, local wire.State, at time.Duration) {
 	r := &t.rows[ref]
-	isUnseen := local == wire.Failed && (r.state == 0 || r.flags.has(unseen))
+	unlisted := local == wire.Failed || !protocol.Live(u.State)
+	isUnseen := unlisted && (r.state == 0 || r.flags.has(unseen))
 	t.SetLocalState(ref, 0)
 	sameProcess := r.identity.Epoch == u.Epoch
 	t.sum -= r.digest()

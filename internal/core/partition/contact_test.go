@@ -32,6 +32,38 @@ func TestStrangersCountAfterAnAnswer(t *testing.T) {
 	}
 }
 
+// A node that has only heard of a member's end does not miss that member, so
+// the tombstone makes its next process no less of a stranger.
+func TestStrangersWithTombstonesCountAfterAnAnswer(t *testing.T) {
+	for _, end := range []wire.State{wire.Left, wire.Failed} {
+		for _, sender := range []string{"x", "stranger", "m0"} {
+			t.Run(end.String()+" "+sender, func(t *testing.T) {
+				b := coretest.New(t)
+				b.Meet(coretest.Numbered(12)...)
+				b.M.Join(0, coretest.Addr("seed"))
+				tombstone := coretest.Update("x", 0, end, "")
+				tombstone.Epoch--
+				b.Gossip("m0", tombstone)
+				b.Want("x", end, 0)
+
+				before := b.M.Len()
+				news := coretest.Update("x", 0, wire.Alive, "")
+				if sender == "m0" {
+					news.Cause = wire.Silent // it has no answer either
+				}
+				b.Gossip(sender, news)
+				if b.M.Len() != before {
+					t.Fatal("it lists x without an answer")
+				}
+				b.Ack(coretest.Of(protocol.Ping, b.Packets)[0])
+				if b.M.Len() != before+1 {
+					t.Error("it does not list x after its answer")
+				}
+			})
+		}
+	}
+}
+
 func TestAnswersOfOutsidersAreNoContact(t *testing.T) {
 	b := coretest.New(t)
 	b.Meet("a", "b")

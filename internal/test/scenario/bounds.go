@@ -35,6 +35,9 @@ type bounds struct {
 // All presets share these values of Timing.
 const pauseGrace, forgetAfter = 5 * time.Second, time.Hour
 
+// minLeap is the shortest step of a clock that ends the pending calls of Send.
+const minLeap = 30 * time.Minute
+
 // bounds returns the figures of docs/guarantees.md, scaled by the preset. Each
 // case in which other layers keep less is stated here.
 func (l layers) bounds() bounds {

@@ -55,6 +55,7 @@ type record struct {
 	known   []*record // those that ran at its start, and were in its seeds or snapshot
 	life    span      // until it crashed or began to leave
 	pauses  []span
+	leaps   []span // the moments at which its clock stepped forward by minLeap or more
 	slow    []span
 	wrong   span   // in which it announced a wrong address
 	delayed []span // in which Stats.Delayed may have been true, or it was unfit

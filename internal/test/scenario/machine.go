@@ -48,6 +48,9 @@ func (r *run) stepClock(at int, ahead time.Duration) {
 			r.locked(func() { p.pauses = append(p.pauses, span{r.now(), r.now()}) })
 		}
 	}
+	if p != nil && ahead-r.places[at].ahead >= minLeap {
+		r.locked(func() { p.leaps = append(p.leaps, span{r.now(), r.now()}) })
+	}
 	if r.places[at].ahead = ahead; p != nil {
 		p.machine.Ahead.Store(int64(ahead))
 	}

@@ -2,10 +2,12 @@ package scenario
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
 
+	"github.com/swim-go/swim"
 	"github.com/swim-go/swim/query"
 )
 
@@ -159,7 +161,8 @@ func sendNilIsDelivered(h *history) string {
 func sendSucceeds(h *history) string {
 	for _, c := range h.callsOf("Send") {
 		by := c.from + h.deliveryLimit
-		if (c.err != nil || c.span.to > by) && h.deliverable(c, by) && c.to.listens(c, by) {
+		givenUp := errors.Is(c.err, swim.ErrUnconfirmed) && overlaps(c.by.leaps, c.from, c.span.to)
+		if (c.err != nil && !givenUp || c.span.to > by) && h.deliverable(c, by) && c.to.listens(c, by) {
 			return fmt.Sprintf("the %v to %v returns %v after %v", c, c.to, c.err, round(c.span.to-c.from))
 		}
 	}

@@ -93,7 +93,10 @@ var bugs = []bug{
 	{promise: "send-once-in-order", plan: talking, configure: delegated(func(d *faulty) { d.messages = 2 })},
 	{promise: "send-once-in-order", plan: talking, falsify: func(h *history) { slices.Reverse(h.processes[1].messages) }},
 	{promise: "send-nil-is-delivered", plan: talking, configure: delegated(func(d *faulty) { d.messages = 0 })},
-	{promise: "send-succeeds", plan: talking, falsify: func(h *history) { h.callsOf("Send")[0].err = swim.ErrUnconfirmed }},
+	{promise: "send-succeeds", plan: talking, falsify: unconfirmed},
+	{promise: "send-succeeds", plan: "nodes=2; 4s clock a=1 n=7200; 4.001s send a=1 b=0", falsify: unconfirmed},
+	{promise: "send-succeeds", plan: "nodes=2; 4s send a=1 b=0; 4s clock a=1 n=1700", falsify: unconfirmed},
+	{promise: "send-succeeds", plan: "nodes=2; 4s send a=1 b=0; 4s clock a=0 n=7200", falsify: unconfirmed},
 	{promise: "query-is-answered", plan: talking, configure: delegated(func(d *faulty) { d.messages = 0 })},
 	{promise: "registry-one-writer", plan: publishing, falsify: func(h *history) { lastOf(h).table = h.processes[1].states[0] }},
 	{promise: "registry-is-local", plan: publishing, falsify: func(h *history) { h.processes[0].writes[1].read = h.processes[0].states[0] }},
@@ -138,6 +141,8 @@ func TestPlantedBugsAreFound(t *testing.T) {
 		})
 	}
 }
+
+func unconfirmed(h *history) { h.callsOf("Send")[0].err = swim.ErrUnconfirmed }
 
 func slowProbes(_ int, cfg *swim.Config) { cfg.Timing.ProbeInterval = 15 * time.Second }
 

@@ -56,8 +56,7 @@ func (t *Editor) Reserve(n int) {
 // Only core.Machine.setState calls it.
 func (t *Editor) Set(ref wire.Ref, u *wire.Update, local wire.State, at time.Duration) {
 	r := &t.rows[ref]
-	unlisted := local == wire.Failed || !protocol.Live(u.State)
-	isUnseen := unlisted && (r.state == 0 || r.flags.has(unseen))
+	isUnseen := r.staysUnseen(u.State, local)
 	t.SetLocalState(ref, 0)
 	sameProcess := r.identity.Epoch == u.Epoch
 	t.sum -= r.digest()

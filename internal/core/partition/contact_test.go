@@ -32,8 +32,7 @@ func TestStrangersCountAfterAnAnswer(t *testing.T) {
 	}
 }
 
-// A node that has only heard of a member's end does not miss that member, so
-// the tombstone makes its next process no less of a stranger.
+// A tombstone can come from beyond a one-way cut, like the news that follows it.
 func TestStrangersWithTombstonesCountAfterAnAnswer(t *testing.T) {
 	for _, end := range []wire.State{wire.Left, wire.Failed} {
 		for _, sender := range []string{"x", "stranger", "m0"} {
@@ -46,21 +45,32 @@ func TestStrangersWithTombstonesCountAfterAnAnswer(t *testing.T) {
 				b.Gossip("m0", tombstone)
 				b.Want("x", end, 0)
 
-				before := b.M.Len()
 				news := coretest.Update("x", 0, wire.Alive, "")
 				if sender == "m0" {
 					news.Cause = wire.Silent // it has no answer either
 				}
 				b.Gossip(sender, news)
-				if b.M.Len() != before {
-					t.Fatal("it lists x without an answer")
+				if x, _ := b.M.Member("x"); x.State != wire.Suspect {
+					t.Fatalf("without an answer, users see x as %v, want suspect", x.State)
 				}
 				b.Ack(coretest.Of(protocol.Ping, b.Packets)[0])
-				if b.M.Len() != before+1 {
-					t.Error("it does not list x after its answer")
+				if x, _ := b.M.Member("x"); x.State != wire.Alive {
+					t.Errorf("after its answer, users see x as %v", x.State)
 				}
 			})
 		}
+	}
+}
+
+// A refutation can outlast its process, also if this node has never met that.
+func TestNoMemberVouchesForAReturn(t *testing.T) {
+	b := coretest.New(t)
+	b.Meet(coretest.Numbered(4)...)
+	b.Gossip("m0", coretest.Update("x", 0, wire.Failed, "m0"))
+	b.Gossip("m0", coretest.Update("x", 1, wire.Alive, ""))
+	b.Answer("m1", coretest.Update("x", 1, wire.Alive, ""))
+	if x, _ := b.M.Member("x"); x.State != wire.Failed {
+		t.Errorf("without an answer, users see x as %v, want failed", x.State)
 	}
 }
 

@@ -39,7 +39,6 @@ func (c *Tracker) AfterChange(ref wire.Ref, news *wire.Update) {
 // become equal to an update. before is the row until now.
 func (c *Tracker) localStateAfter(ref wire.Ref, before *wire.Member, u *wire.Update) wire.State {
 	r, returns := c.table.Row(ref), before.State == wire.Failed && before.Epoch == u.Epoch
-	known := c.isKnown(ref, before)
 	switch {
 	case !protocol.Live(u.State):
 		return 0
@@ -49,21 +48,16 @@ func (c *Tracker) localStateAfter(ref wire.Ref, before *wire.Member, u *wire.Upd
 		return 0
 	case r.LocalState() != 0 && before.Epoch == u.Epoch:
 		return r.LocalState()
-	case r.SeenAlive(), !c.needsAnswer(known, u) && (!returns || c.table.IsLarge()): // a refutation can outlast its process
+	case r.OnlyTombstone() && !returns && c.needsAnswer(false, u): // it is as much a stranger as without the row
+		return wire.Suspect
+	case r.SeenAlive(), !c.needsAnswer(before.State != 0, u) && (!returns || c.table.IsLarge()): // a refutation can outlast its process
 		return 0
-	case !known, returns: // users do not list it yet
+	case before.State == 0, returns: // users do not list it yet
 		return wire.Failed
 	case u.State == wire.Alive:
 		return wire.Suspect
 	}
 	return 0
-}
-
-// isKnown reports whether a member is no stranger. A tombstone that this node
-// has only heard of does not make it miss the member, and must not spare the
-// next process its answer. In a large cluster, it is strangers that are spared.
-func (c *Tracker) isKnown(ref wire.Ref, before *wire.Member) bool {
-	return before.State != 0 && (!c.table.Row(ref).Unseen() || c.table.IsLarge())
 }
 
 // needsAnswer reports whether a member that joins or returns has to answer
@@ -94,8 +88,7 @@ func (c *Tracker) needsAnswer(known bool, u *wire.Update) bool {
 // NoteVouched lists a member that users have never seen, if another report of
 // it needs no answer. So it is there when a join returns.
 func (c *Tracker) NoteVouched(ref wire.Ref, u *wire.Update) {
-	waits := c.table.Row(ref).Unseen() && c.table.LocallyFailed(ref)
-	if waits && u.State == wire.Alive && c.msg.answer && !c.needsAnswer(false, u) {
+	if c.table.Row(ref).Unseen() && u.State == wire.Alive && c.msg.answer && !c.needsAnswer(false, u) {
 		c.view.Show(ref, 0, protocol.Announced)
 	}
 }

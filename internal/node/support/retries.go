@@ -8,8 +8,8 @@ import (
 // Retries has the requests to a goroutine to repeat its periodic work now.
 type Retries chan chan<- struct{}
 
-// Request asks for a retry, and waits until the retry, the Sleep or ctx has
-// ended. A goroutine that is busy or has ended only costs that time.
+// Request asks for a retry, and waits until the retry, [Retries.Sleep] or ctx
+// has ended. A goroutine that is busy or has ended only costs that time.
 func (r Retries) Request(ctx context.Context) {
 	done := make(chan struct{})
 	select {

@@ -55,7 +55,6 @@ type record struct {
 	known   []*record // those that ran at its start, and were in its seeds or snapshot
 	life    span      // until it crashed or began to leave
 	pauses  []span
-	leaps   []span // the moments at which its clock stepped forward by minLeap or more
 	slow    []span
 	wrong   span   // in which it announced a wrong address
 	delayed []span // in which Stats.Delayed may have been true, or it was unfit
@@ -98,6 +97,7 @@ type call struct {
 	bytes   int
 	err     error
 	answers []query.Answer
+	leap    time.Duration // by which the caller's clock stepped forward meanwhile
 }
 
 // phase is a time without a change of the links or the processes.

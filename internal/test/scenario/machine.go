@@ -48,12 +48,22 @@ func (r *run) stepClock(at int, ahead time.Duration) {
 			r.locked(func() { p.pauses = append(p.pauses, span{r.now(), r.now()}) })
 		}
 	}
-	if p != nil && ahead-r.places[at].ahead >= minLeap {
-		r.locked(func() { p.leaps = append(p.leaps, span{r.now(), r.now()}) })
-	}
-	if r.places[at].ahead = ahead; p != nil {
+	if p != nil {
 		p.machine.Ahead.Store(int64(ahead))
+		r.noteLeap(p, max(ahead-r.places[at].ahead, 0))
 	}
+	r.places[at].ahead = ahead
+}
+
+// noteLeap adds a step forward of the clock to the pending calls of a process.
+func (r *run) noteLeap(p *process, leap time.Duration) {
+	r.locked(func() {
+		for _, c := range r.calls {
+			if c.by == p.record && c.span.to >= r.now() {
+				c.leap += leap
+			}
+		}
+	})
 }
 
 // readSnapshot returns the present file of a process, or nil.

@@ -161,7 +161,7 @@ func sendNilIsDelivered(h *history) string {
 func sendSucceeds(h *history) string {
 	for _, c := range h.callsOf("Send") {
 		by := c.from + h.deliveryLimit
-		givenUp := errors.Is(c.err, swim.ErrUnconfirmed) && overlaps(c.by.leaps, c.from, c.span.to)
+		givenUp := errors.Is(c.err, swim.ErrUnconfirmed) && c.leap >= minLeap
 		if (c.err != nil && !givenUp || c.span.to > by) && h.deliverable(c, by) && c.to.listens(c, by) {
 			return fmt.Sprintf("the %v to %v returns %v after %v", c, c.to, c.err, round(c.span.to-c.from))
 		}

@@ -94,7 +94,7 @@ var bugs = []bug{
 	{promise: "send-once-in-order", plan: talking, falsify: func(h *history) { slices.Reverse(h.processes[1].messages) }},
 	{promise: "send-nil-is-delivered", plan: talking, configure: delegated(func(d *faulty) { d.messages = 0 })},
 	{promise: "send-succeeds", plan: talking, falsify: unconfirmed},
-	{promise: "send-succeeds", plan: "nodes=2; 4s clock a=1 n=7200; 4.001s send a=1 b=0", falsify: unconfirmed},
+	{promise: "send-succeeds", plan: "nodes=2; 4s clock a=1 n=7200; 4s send a=1 b=0", falsify: unconfirmed},
 	{promise: "send-succeeds", plan: "nodes=2; 4s send a=1 b=0; 4s clock a=1 n=1700", falsify: unconfirmed},
 	{promise: "send-succeeds", plan: "nodes=2; 4s send a=1 b=0; 4s clock a=0 n=7200", falsify: unconfirmed},
 	{promise: "query-is-answered", plan: talking, configure: delegated(func(d *faulty) { d.messages = 0 })},

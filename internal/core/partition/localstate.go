@@ -48,7 +48,7 @@ func (c *Tracker) localStateAfter(ref wire.Ref, before *wire.Member, u *wire.Upd
 		return 0
 	case r.LocalState() != 0 && before.Epoch == u.Epoch:
 		return r.LocalState()
-	case r.OnlyTombstone() && !returns && c.needsAnswer(false, u): // it is as much a stranger as without the row
+	case r.OnlyTombstone() && !returns && c.needsAnswer(false, u): // a tombstone that was only heard of spares no answer
 		return wire.Suspect
 	case r.SeenAlive(), !c.needsAnswer(before.State != 0, u) && (!returns || c.table.IsLarge()): // a refutation can outlast its process
 		return 0

@@ -4,7 +4,7 @@ go 1.26.0
 
 require (
 	github.com/prometheus/client_golang v1.25.0
-	github.com/swim-go/swim v0.0.0-20261230061058-91d42efc3147
+	github.com/swim-go/swim v0.0.0-20261230081431-5975e2ef97cd
 )
 
 require (

@@ -30,10 +30,10 @@ type waiter struct {
 	knocked func(answer)  // replaces ctx and ended for a knock; must not block
 	// problem is the error of the last stream, while the request goes on.
 	problem error
-	// For a message to a member: its name, whether the message fits into no
-	// packet, and the number of streams that a firewall may have dropped.
+	// For a message to a member: its name, the payload, and the number of
+	// streams that a firewall may have dropped.
 	to      string
-	long    bool
+	payload []byte
 	blocked int
 	// dialTime is the maximum time to open the stream, if it is not 0.
 	dialTime time.Duration

@@ -20,8 +20,8 @@ func (n portHandler) AdmitPacket(in *port.Inbound, now time.Duration) bool {
 	return n.admission.limitPacket(in, now)
 }
 
-// TakePacket processes a packet at once, or queues it for the loop.
-func (n portHandler) TakePacket(in *port.Inbound) bool {
+// Take processes a message at once, or queues it for the loop.
+func (n portHandler) Take(in *port.Inbound) bool {
 	if n.receiveNow(in) {
 		return true
 	}
@@ -33,9 +33,9 @@ func (n portHandler) TakePacket(in *port.Inbound) bool {
 	}
 }
 
-// receiveNow processes a packet in the goroutine that has read it, if the loop
+// receiveNow processes a message in the goroutine that has read it, if the loop
 // waits. Most packets are pings and acks, and to wake another goroutine costs
-// more than to process them. It returns false if the packet has to go through
+// more than to process them. It returns false if the message has to go through
 // the inbox.
 func (n portHandler) receiveNow(in *port.Inbound) bool {
 	if len(n.inbox) > 0 || !n.lock.TryLock() { // earlier packets come first
@@ -52,8 +52,8 @@ func (n portHandler) receiveNow(in *port.Inbound) bool {
 	return true
 }
 
-// Submit gives a message from a stream to the loop and returns the response, or
-// nil if there is none. The caller holds a coding slot, for refuseMerge.
+// Submit processes a message from a stream and returns the response, or nil
+// if there is none. The caller holds a coding slot, for refuseMerge.
 func (n portHandler) Submit(ctx context.Context, in *port.Inbound) (*wire.Message, error) {
 	if err := n.admission.vetSender(&in.Msg); err != nil {
 		return nil, err
@@ -62,18 +62,28 @@ func (n portHandler) Submit(ctx context.Context, in *port.Inbound) (*wire.Messag
 	if refusal := n.admission.refuseMerge(ctx, &in.Msg); refusal != nil {
 		return refusal, nil
 	}
-	select {
-	case n.inbox <- in:
-	case <-n.Closing:
+	if !n.Take(in) {
 		return nil, cause.ErrClosed
 	}
 	select {
 	case response := <-in.Reply:
+		if in.Waits {
+			return nil, cause.ErrSlowDelegate
+		}
 		return response, nil
 	case <-n.Closing:
 		return nil, cause.ErrClosed
 	}
 }
+
+// AwaitRoom waits for the Delegate, unless it is blocked.
+func (n portHandler) AwaitRoom(ctx context.Context, sender string) bool {
+	return n.delivery.AwaitRoom(ctx, sender, blockedAfter)
+}
+
+// blockedAfter is the time without a message leaving a full queue after which
+// the Delegate counts as blocked. Its senders are told that, instead of waiting.
+const blockedAfter = time.Second
 
 // Unanswered returns why the Machines have not responded to a request, or nil
 // if that is not known.

@@ -33,6 +33,9 @@ const (
 	// NotTaken, as [ReceiptStatus], says that the message has arrived, but the
 	// user of the receiver takes no messages.
 	NotTaken = 1
+	// StreamKept, as [ReceiptStatus], says that the user gets the message, and
+	// that its stream may stay open for further messages.
+	StreamKept = 2
 	// Joining, as [StateStage], says that the sender is joining.
 	Joining = 1
 	// GreetingOnly, as [WatchPurpose], says that the sender only wants to know
@@ -85,8 +88,8 @@ func Stamp(m *wire.Message) *uint32 { return &m.Cursor }
 // [Joining].
 func StateStage(m *wire.Message) *uint32 { return &m.Cursor }
 
-// ReceiptStatus returns 0 for a [Receipt] of a message that the user gets, and
-// otherwise [NotTaken].
+// ReceiptStatus returns 0 or [StreamKept] for a [Receipt] of a message that the
+// user gets, and otherwise [NotTaken].
 func ReceiptStatus(m *wire.Message) *uint32 { return &m.Cursor }
 
 // Receiver returns the [NameHash] of the member that a [Gossip] or [PingReq] is

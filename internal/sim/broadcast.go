@@ -67,7 +67,7 @@ func (s *Sim) noteChange(n *Node, e *step.Event) {
 // SendReliable sends a payload from n to the node of a name until it is acknowledged.
 // It returns the number of the request, or 0 if the Machine did not accept it.
 func (s *Sim) SendReliable(n *Node, name string, payload []byte) uint32 {
-	seq, _, _ := n.M.SendReliable(n.clock(s.now), name, payload)
+	seq := n.M.SendReliable(n.clock(s.now), name, payload)
 	s.settle(n)
 	return seq
 }

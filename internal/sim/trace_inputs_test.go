@@ -205,8 +205,8 @@ func (t *tracer) sendReliable(n *Node) {
 	for range oneOf(t, 1, 1, 5) {
 		name, payload := t.anyName(), t.payload()
 		t.do(n, func(m *core.Machine, now time.Duration) {
-			seq, known, queued := m.SendReliable(now, name, payload)
-			if t.result(seq, known, queued); t.oneIn(5) {
+			seq := m.SendReliable(now, name, payload)
+			if t.result(seq); t.oneIn(5) {
 				t.soon(n, time.Second, func() { doWith(t, n, (*core.Machine).Recall, "Recall", seq) })
 			}
 		}, "SendReliable", name, len(payload))

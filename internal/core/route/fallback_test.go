@@ -216,7 +216,7 @@ func TestMessageInPacket(t *testing.T) {
 	for _, size := range []int{10, coretest.Budget} {
 		b := coretest.New(t)
 		b.Meet("x")
-		if _, _, queued := b.M.SendReliable(b.Now, "x", make([]byte, size)); !queued {
+		if b.M.SendReliable(b.Now, "x", make([]byte, size)) == 0 {
 			t.Fatal("not queued")
 		}
 		b.Collect()

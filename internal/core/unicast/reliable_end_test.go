@@ -46,7 +46,7 @@ func TestLettersEndWithTheirReceiver(t *testing.T) {
 		for _, start := range []time.Duration{0, 16 * s, 28 * s} {
 			b := coretest.New(t, func(c *core.Config) { c.MaxMembers = 4 })
 			b.Meet("b", "c", "d")
-			seq, _, _ := b.M.SendReliable(b.Now, "b", make([]byte, 2*coretest.Budget))
+			seq := b.M.SendReliable(b.Now, "b", make([]byte, 2*coretest.Budget))
 			var ended time.Duration
 			run := func(d time.Duration) {
 				for end := b.Now + d; b.Now < end && ended == 0; {
@@ -92,7 +92,7 @@ func watchLetter(b *coretest.Bench, name string) (ended time.Duration) {
 func TestLetterIsSentAgainAfterARefutation(t *testing.T) {
 	b := coretest.New(t)
 	b.Meet("b", "c", "d")
-	seq, _, _ := b.M.SendReliable(b.Now, "b", make([]byte, 2*coretest.Budget))
+	seq := b.M.SendReliable(b.Now, "b", make([]byte, 2*coretest.Budget))
 	b.KeepWell(16 * time.Second)
 	b.Gossip("c", coretest.Update("b", 0, wire.Failed, "c"))
 	b.KeepWell(4 * time.Second)
@@ -111,8 +111,8 @@ func TestLettersOfANodeThatIsAlone(t *testing.T) {
 	b.Meet("b")
 	b.M.SendReliable(b.Now, "b", nil)
 	b.M.EndedUnseen(b.Now, "b", 1)
-	if _, known, _ := b.M.SendReliable(b.Now, "b", nil); known || b.State("b") != wire.Failed {
-		t.Errorf("b is %v, and a payload for it is queued: %v", b.State("b"), known)
+	if b.M.SendReliable(b.Now, "b", nil) != 0 || b.State("b") != wire.Failed {
+		t.Fatalf("b is %v, or takes messages", b.State("b"))
 	}
 	ended := 0
 	b.TickByTick(5*time.Second+100*time.Millisecond, func() { ended += b.Count(step.Undelivered) })
@@ -136,7 +136,7 @@ func TestLetterOutlastsARefusalOfBlockedStreams(t *testing.T) {
 			}
 		}
 	}
-	seq, _, _ := b.M.SendReliable(b.Now, "b", make([]byte, 2*coretest.Budget))
+	seq := b.M.SendReliable(b.Now, "b", make([]byte, 2*coretest.Budget))
 	b.M.Unsent(b.Now, seq, step.PortClosed)
 	b.Gossip("c", coretest.Update("b", 0, wire.Failed, "c"))
 	b.TickByTick(b.Now+4*time.Second, func() {
@@ -158,7 +158,7 @@ func TestNothingRevivesAMessageAfterALongPause(t *testing.T) {
 	} {
 		b := coretest.New(t)
 		b.Meet("a", "b")
-		seq, _, _ := b.M.SendReliable(b.Now, "a", []byte("once"))
+		seq := b.M.SendReliable(b.Now, "a", []byte("once"))
 		b.M.Resumed(b.Now, 3*time.Hour)
 		input(b, seq)
 		sent, ended := 0, 0

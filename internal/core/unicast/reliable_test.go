@@ -19,9 +19,9 @@ func letter(seq uint32) wire.Message {
 
 func sendReliable(b *coretest.Bench, name string) uint32 {
 	b.T.Helper()
-	seq, known, queued := b.M.SendReliable(b.Now, name, []byte("hello"))
-	if !known || !queued {
-		b.T.Fatalf("to %s: known %v, queued %v", name, known, queued)
+	seq := b.M.SendReliable(b.Now, name, []byte("hello"))
+	if seq == 0 {
+		b.T.Fatalf("%s is unknown", name)
 	}
 	b.Collect()
 	return seq
@@ -137,7 +137,7 @@ func TestLettersAreGivenUp(t *testing.T) {
 	if at := undelivered(2 * time.Second); at > 1500*time.Millisecond || b.M.Stats().MessagesLate != 0 {
 		t.Errorf("number %d given up after %v", seq, at)
 	}
-	if _, known, _ := b.M.SendReliable(b.Now, "b", nil); known {
+	if b.M.SendReliable(b.Now, "b", nil) != 0 {
 		t.Error("one who left is sent to")
 	}
 	seq = sendReliable(b, "c")
@@ -154,18 +154,15 @@ func TestLettersAreBounded(t *testing.T) {
 	testenv.Long(t)
 	b := coretest.New(t)
 	b.Meet("b")
-	queued := true
-	n := 0
-	for ; queued && n < 20000; n++ {
-		_, _, queued = b.M.SendReliable(b.Now, "b", nil)
-	}
-	if n != 1<<14+1 {
-		t.Errorf("%d wait", n)
-	}
-	// The IDs of received payloads are limited too: the oldest would be
+	b.Meet("c")
+	b.Receive("c", letter(1))
+	// The IDs of received payloads are limited: the oldest would be
 	// accepted again.
 	for i := range uint32(2<<16 + 1) {
 		b.Receive("b", letter(i+1))
+	}
+	if b.Receive("c", letter(1)); b.Count(step.Delivered) != 0 {
+		t.Error("the last payload of another sender is delivered again")
 	}
 	for seq, want := range map[uint32]int{1: 1, 1<<16 + 2: 0} {
 		if b.Receive("b", letter(seq)); b.Count(step.Delivered) != want {

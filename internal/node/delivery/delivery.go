@@ -45,7 +45,6 @@ type Delivery struct {
 	sub        *directory.Subscription
 	heard      *heardQueue
 	messages   chan *message
-	Room       chan struct{} // has a token when messages is no longer full
 	pings      *pings
 	stateCalls chan *stateCall
 	events     []directory.Event // to deliver before any other change
@@ -56,7 +55,9 @@ type Delivery struct {
 	waited     atomic.Int64      // see Waited
 
 	mu      sync.Mutex
-	senders shares // of messages
+	senders shares    // of messages
+	waiting []waiter  // for room in messages, the oldest first
+	movedAt time.Time // when a message last left it, or came to an empty one
 }
 
 type message struct {
@@ -82,7 +83,7 @@ func New(e *support.Env, delegate Callbacks, d *directory.Directory) *Delivery {
 	}
 	return &Delivery{
 		Env: e, delegate: delegate, sub: d.Subscribe(),
-		messages: messages, senders: senders, Room: make(chan struct{}, 1),
+		messages: messages, senders: senders,
 		pings: newPings(&e.Counters.PingsFull), stateCalls: make(chan *stateCall, maxStateCalls),
 		heard: newHeardQueue(),
 	}
@@ -105,6 +106,9 @@ func (d *Delivery) Message(from wire.Member, payload []byte) {
 		return
 	}
 	d.mu.Lock()
+	if d.senders.used == 0 {
+		d.movedAt = time.Now()
+	}
 	fits := d.senders.fits(from.Name, 1)
 	if fits {
 		d.senders.add(from.Name, 1)
@@ -115,13 +119,6 @@ func (d *Delivery) Message(from wire.Member, payload []byte) {
 		return
 	}
 	d.messages <- &message{from, append([]byte{}, payload...), d.arrival()}
-}
-
-// HasRoom reports whether a message of a sender would be queued.
-func (d *Delivery) HasRoom(sender string) bool {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	return d.senders.fits(sender, 1)
 }
 
 // Start starts the goroutine, and waits until its first call has returned.
@@ -203,21 +200,6 @@ func (d *Delivery) nextStateCall() bool {
 		return true
 	default:
 		return false
-	}
-}
-
-// freeRoom notes that a message has left the queue, and tells the loop if the
-// queue was full.
-func (d *Delivery) freeRoom(sender string) {
-	d.mu.Lock()
-	full := d.senders.used >= MaxMessages
-	d.senders.remove(sender, 1)
-	d.mu.Unlock()
-	if full {
-		select {
-		case d.Room <- struct{}{}:
-		default:
-		}
 	}
 }
 

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"net"
 	"os"
 	"sync"
@@ -212,6 +213,14 @@ func (c *conn) expiry() time.Time {
 		return e.Expires()
 	}
 	return time.Time{}
+}
+
+// life returns the time from now until the expiry.
+func (c *conn) life() time.Duration {
+	if end := c.expiry(); !end.IsZero() {
+		return time.Until(end)
+	}
+	return math.MaxInt64
 }
 
 func (c *conn) setKeepAlive(config net.KeepAliveConfig) {

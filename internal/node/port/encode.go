@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/swim-go/swim/internal/node/cause"
 	"github.com/swim-go/swim/internal/protocol"
@@ -96,14 +97,14 @@ func (p *Port) YieldCoding(wait func()) {
 	p.coding <- struct{}{}
 }
 
-// encodeFrame encodes a message for a stream. Compressing a large member list
-// takes milliseconds, which the loop must not wait for.
-func (p *Port) encodeFrame(ctx context.Context, m *wire.Message) ([]byte, error) {
+// encodeFrame encodes a message for a stream, in buf. Compressing a large member
+// list takes milliseconds, which the loop must not wait for.
+func (p *Port) encodeFrame(ctx context.Context, buf []byte, m *wire.Message) ([]byte, error) {
 	if err := p.beginCoding(ctx); err != nil {
 		return nil, err
 	}
 	defer p.endCoding()
-	data, err := p.encode(make([]byte, 0, p.cfg.Codec.Size(m)), m, p.cfg.CompressStreams, p.cfg.StreamBytes)
+	data, err := p.encode(slices.Grow(buf[:0], p.cfg.Codec.Size(m)), m, p.cfg.CompressStreams, p.cfg.StreamBytes)
 	if err == nil && len(data)+p.layers.Envelope.Overhead() > p.cfg.StreamBytes {
 		err = fmt.Errorf("swim: a %s of %d bytes exceeds Limits.StreamBytes (%d); increase it on all nodes",
 			protocol.KindName(m.Kind), len(data), p.cfg.StreamBytes)

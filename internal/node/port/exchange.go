@@ -47,9 +47,9 @@ func (p *Port) Dial(call context.Context, dialTime time.Duration, packet *step.P
 		if p.cfg.ReportAccepts {
 			accepted = &acceptance{report: func() { p.handler.Failed(Failure{Seq: m.Seq, Accepted: true}) }}
 		}
-		s, free := p.pings.add(cancel), leave
+		s, free := p.spare.add(cancel), leave
 		leave = func() {
-			if p.pings.remove(s) {
+			if p.spare.remove(s) {
 				free()
 			}
 		}
@@ -95,7 +95,7 @@ func (p *Port) tryStream(kind uint8) (leave func(), ok bool) {
 		select {
 		case c <- struct{}{}:
 		default:
-			if c != p.dialing || !p.pings.replace() {
+			if c != p.dialing || !p.spare.replace() {
 				free(slots[:i])
 				return nil, false
 			}
@@ -144,7 +144,7 @@ func (p *Port) exchange(ctx context.Context, dialTime time.Duration, to string, 
 func (p *Port) exchangeOnce(ctx context.Context, dialTime time.Duration, to string, m *wire.Message, accepted *acceptance,
 	use func(*Inbound) error, wallClock bool,
 ) error {
-	message, err := p.encodeFrame(ctx, m)
+	message, err := p.encodeFrame(ctx, nil, m)
 	if err != nil {
 		return err
 	}
@@ -165,7 +165,7 @@ func (p *Port) exchangeOnce(ctx context.Context, dialTime time.Duration, to stri
 		return err
 	}
 	if m.Kind == protocol.Sync && time.Since(began) > p.cfg.ListAge {
-		if message, err = p.encodeFrame(ctx, unvouched(m)); err != nil {
+		if message, err = p.encodeFrame(ctx, nil, unvouched(m)); err != nil {
 			return err
 		}
 	}
@@ -181,7 +181,7 @@ func (p *Port) exchangeOnce(ctx context.Context, dialTime time.Duration, to stri
 	if accepted == nil { // a proxy may close the stream then, as if no process were behind it
 		defer time.AfterFunc(finishAfter, conn.closeWrite).Stop()
 	}
-	frame, err := p.readFrame(conn)
+	frame, err := p.readFrame(ctx, conn)
 	if err == nil {
 		defer frame.free()
 		err = rejectionIn(frame.first())

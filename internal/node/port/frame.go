@@ -1,15 +1,20 @@
 package port
 
 import (
+	"context"
 	"encoding/binary"
 	"errors"
 	"net"
 	"os"
+	"slices"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"time"
 
+	"github.com/swim-go/swim/internal/net/netaddr"
 	"github.com/swim-go/swim/internal/node/cause"
+	"github.com/swim-go/swim/wire"
 )
 
 // A stream carries frames: four bytes of length, in network byte order, and as
@@ -28,25 +33,27 @@ func endFrame(frame []byte) {
 	binary.BigEndian.PutUint32(frame, uint32(len(frame)-frameHeadBytes))
 }
 
-// readFrame reads a frame that a peer has to send on a stream. A failure is
-// counted.
-func (p *Port) readFrame(conn net.Conn) (*unopenedFrame, error) {
-	packet, err := p.receiveFrame(conn)
-	p.countFrame(conn, packet, err)
-	return packet, err
+// readFrame reads a frame that a peer has to send on a stream. It has to be
+// freed. A failure is counted.
+func (p *Port) readFrame(ctx context.Context, conn net.Conn) (*frameReader, error) {
+	frame := p.newFrameReader(conn)
+	err := frame.read(ctx)
+	p.countFrame(conn, frame, err)
+	return frame, err
 }
 
-// receiveFrame reads a frame and counts nothing.
-func (p *Port) receiveFrame(conn net.Conn) (*unopenedFrame, error) {
-	interrupt := func() { _ = conn.Close() }
-	if s, ok := conn.(*peerStream); ok {
-		interrupt = s.interrupt // so that the peer can be told
+func (p *Port) newFrameReader(conn net.Conn) *frameReader {
+	f := &frameReader{stream: conn, limit: p.cfg.StreamBytes, budget: p.unopened}
+	if s, ok := conn.(*peerStream); ok { // its interrupt lets the peer be told
+		f.claim = claim{host: s.host, unknown: !s.member, interrupt: s.interrupt, replaced: s.gaveWay}
+	} else {
+		f.claim = claim{host: netaddr.NetworkOf(conn.RemoteAddr().String()), interrupt: func() { _ = conn.Close() }}
 	}
-	return p.unopened.read(conn, conn.RemoteAddr().String(), interrupt, p.cfg.StreamBytes)
+	return f
 }
 
 // countFrame counts a frame that was read, or the reason why not.
-func (p *Port) countFrame(conn net.Conn, packet *unopenedFrame, err error) {
+func (p *Port) countFrame(conn net.Conn, packet *frameReader, err error) {
 	switch {
 	case err == nil:
 		p.Counters.StreamMessagesIn.Add(1)
@@ -59,20 +66,49 @@ func (p *Port) countFrame(conn net.Conn, packet *unopenedFrame, err error) {
 	}
 }
 
+// buffers has the memory for frames that are encoded, sealed and written.
+var buffers = sync.Pool{New: func() any { return new([]byte) }}
+
 // writeFrame seals a message and sends it on a stream. A failure is counted.
 func (p *Port) writeFrame(conn net.Conn, message []byte) error {
-	frame, err := p.layers.Envelope.Seal(beginFrame(len(message)+p.layers.Envelope.Overhead()), message)
+	frame, err := p.sealFrame(message)
 	if err != nil {
-		p.Counters.EncodeErrors.Add(1)
 		return err
 	}
-	endFrame(frame)
-	if _, err := conn.Write(frame); err != nil {
+	return p.sendFrame(conn, frame)
+}
+
+// buildFrame encodes and seals a message for sendFrame.
+func (p *Port) buildFrame(ctx context.Context, m *wire.Message) (frame *[]byte, err error) {
+	buf := buffers.Get().(*[]byte)
+	defer buffers.Put(buf)
+	if *buf, err = p.encodeFrame(ctx, *buf, m); err != nil {
+		return nil, err
+	}
+	return p.sealFrame(*buf)
+}
+
+// sealFrame seals an encoded message for sendFrame.
+func (p *Port) sealFrame(message []byte) (frame *[]byte, err error) {
+	frame = buffers.Get().(*[]byte)
+	buf := slices.Grow((*frame)[:0], frameHeadBytes+len(message)+p.layers.Envelope.Overhead())
+	if *frame, err = p.layers.Envelope.Seal(buf[:frameHeadBytes], message); err != nil {
+		p.Counters.EncodeErrors.Add(1)
+		return nil, err
+	}
+	endFrame(*frame)
+	return frame, nil
+}
+
+// sendFrame sends a frame and reuses its memory. A failure is counted.
+func (p *Port) sendFrame(conn net.Conn, frame *[]byte) error {
+	if _, err := conn.Write(*frame); err != nil {
 		p.countBroken(conn, err, &p.Counters.WriteErrors)
 		return err
 	}
 	p.Counters.StreamMessagesOut.Add(1)
-	p.Counters.StreamBytesOut.Add(uint64(len(frame)))
+	p.Counters.StreamBytesOut.Add(uint64(len(*frame)))
+	buffers.Put(frame)
 	return nil
 }
 

@@ -2,6 +2,7 @@ package port
 
 import (
 	"bytes"
+	"context"
 	"errors"
 	"io"
 	"runtime"
@@ -13,15 +14,15 @@ import (
 
 // readFrame reads one frame with a budget of its own.
 func readFrame(r io.Reader, limit int) ([]byte, error) {
-	f, err := newUnopened(limit, new(atomic.Uint64)).read(r, "a:1", func() {}, limit)
-	if err != nil {
+	f := frameReader{stream: r, limit: limit, budget: newUnopened(limit, new(atomic.Uint64))}
+	if err := f.read(context.Background()); err != nil {
 		return nil, err
 	}
-	return f.packet(), nil
+	return f.appendTo(nil), nil
 }
 
 func TestFrameRoundTrip(t *testing.T) {
-	for _, size := range []int{0, 1, 511, 512, 513, 100_000} {
+	for _, size := range []int{0, 1, 511, 512, 513, chunkBytes, chunkBytes + 1, 2 * largeChunkBytes, 200_000} {
 		body := bytes.Repeat([]byte{7}, size)
 		frame := append(beginFrame(size), body...)
 		endFrame(frame)

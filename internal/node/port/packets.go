@@ -20,9 +20,13 @@ type Inbound struct {
 	Unknown bool
 	// Unproved reports that the source has no account of its own.
 	Unproved bool
-	// Reply receives the response to a stream, if there is one, and is
-	// closed when the loop is done with the message. It is nil for packets.
-	Reply chan *wire.Message
+	// CanWait reports that the message will be submitted again if the Delegate
+	// has no room for it. Then the loop only sets Waits.
+	CanWait, Waits bool
+	// Reply receives the response to a stream, or nil, when the loop is done with
+	// the message. It is nil for packets.
+	Reply    chan *wire.Message
+	response *wire.Message
 }
 
 func (p *Port) newInbound() *Inbound {
@@ -33,11 +37,13 @@ func (p *Port) newInbound() *Inbound {
 	return &Inbound{packet: make([]byte, p.cfg.PacketBytes+1)}
 }
 
-// Recycle takes back a message that the loop has processed. For a message of a
-// stream it closes Reply; such messages are large and rare, and not pooled.
+// Recycle takes back a message that the loop has processed. A message of a
+// stream goes back to the goroutine that has submitted it.
 func (p *Port) Recycle(in *Inbound) {
 	if in.From.Stream {
-		close(in.Reply) // a response comes now or never
+		response := in.response
+		in.response = nil
+		in.Reply <- response
 		return
 	}
 	in.Msg.Reset()
@@ -77,7 +83,7 @@ func (p *Port) readPackets() {
 		if !p.layers.AnyPort { // otherwise the source is not forged
 			in.From.Bytes = in.bytes
 		}
-		if !p.handler.TakePacket(in) {
+		if !p.handler.Take(in) {
 			return
 		}
 		in = p.newInbound()

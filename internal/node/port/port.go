@@ -8,11 +8,13 @@
 //	conn.go                      the streams of the Transport
 //	names.go                     the verified names of peers
 //	stream.go, slots.go          streams that peers open
-//	exchange.go, pingstream.go   streams with a request of this node
+//	exchange.go, spare.go        streams with a request of this node
 //	acceptance.go                hosts that accept the stream of a ping
 //	sendstream.go, sendqueue.go  streams with the messages of Send
+//	kept.go                      the other end of those
 //	watchstream.go               idle streams that show the end of a process
 //	encode.go, frame.go          from bytes to messages and back
+//	framereader.go               the frames that are arriving
 //	rate.go, unopened.go         limits of time and memory
 //	refusal.go                   the peers that were not understood
 package port
@@ -48,7 +50,8 @@ type Port struct {
 	refusals   refusals
 	compressor *compress.Compressor
 
-	inbounds  sync.Pool
+	inbounds  sync.Pool // for packets
+	messages  sync.Pool // the same for kept streams
 	outbounds sync.Pool
 	outbox    outbox
 	// writing is the time since which the writer sends a packet, or 0.
@@ -58,7 +61,7 @@ type Port struct {
 	unopened *unopened
 	watchers *watchers
 	sends    *sendQueues
-	pings    pingStreams // the streams in dialing that carry pings
+	spare    spareStreams // the streams in dialing that give way
 
 	closingIn, closingOut *closers
 
@@ -100,13 +103,17 @@ type Handler interface {
 	// AdmitPacket reports whether a decoded packet may be processed. It may
 	// remove updates.
 	AdmitPacket(in *Inbound, now time.Duration) bool
-	// TakePacket processes a packet, now or later, and then recycles it. It
+	// Take processes a packet, now or later, and then recycles it. It
 	// returns false if the node is closing.
-	TakePacket(in *Inbound) bool
+	Take(in *Inbound) bool
 	// Submit processes a message from a stream and returns the response, or
 	// nil if there is none. The caller holds a slot in Port.coding, which
-	// Submit gives up while Config.Merge runs; see YieldCoding.
+	// Submit gives up while Config.Merge runs; see YieldCoding. It returns
+	// cause.ErrSlowDelegate for a message that can wait, and has to.
 	Submit(ctx context.Context, in *Inbound) (*wire.Message, error)
+	// AwaitRoom waits until the Delegate may have room for a message of a
+	// member. It returns false if there is no point in waiting longer.
+	AwaitRoom(ctx context.Context, sender string) bool
 	// Unanswered returns why a request got no response, or nil if the peer
 	// need not be told.
 	Unanswered(request *wire.Message) error
@@ -138,6 +145,7 @@ type Config struct {
 	MessageBytes  int // and of the message in it
 	StreamBytes   int // the maximum size of a frame
 	Streams       int
+	SharesStreams bool // the streams for messages count towards Streams
 	StreamTimeout time.Duration
 	ListAge       time.Duration // the wait for a stream after which a member list is old
 
@@ -145,20 +153,30 @@ type Config struct {
 	ReportAccepts                    bool // see acceptance
 }
 
+// streamShare is the part of Config.Streams that broadcasts can use, and messages
+// if they share it. The other slots are for joins, probes and member lists.
+const streamShare = 4
+
 // New returns a port that does nothing until Start.
 func New(cfg Config, l *Layers, h Handler, sources *directory.Sources, e *support.Env) *Port {
 	share := max(cfg.Streams/streamShare, 1)
+	keptOut := max(min(MaxKept, maxFiles()/filesPerKept), share)
+	keptIn, room := keptOut, arrivingPerSlot*cfg.Streams+keptOut
+	if cfg.SharesStreams {
+		room = arrivingPerSlot * cfg.Streams
+		keptOut, keptIn = share, room/2
+	}
 	return &Port{
 		Env: e, cfg: cfg, layers: l, handler: h, sources: sources,
 
 		rates:      newRateLimits(cfg.Rates),
 		compressor: compress.New(),
-		peers:      newPeerStreams(cfg.Streams, &e.Counters.StreamsReplaced),
+		peers:      newPeerStreams(cfg.Streams, keptIn, room, &e.Counters.StreamsReplaced),
 		unopened:   newUnopened(cfg.StreamBytes, &e.Counters.UnopenedFull),
 		watchers:   newWatchers(),
 		closingIn:  newClosers(),
 		closingOut: newClosers(),
-		sends:      newSendQueues(share),
+		sends:      newSendQueues(keptOut),
 		dialing:    make(chan struct{}, cfg.Streams),
 		fetching:   make(chan struct{}, share),
 		coding:     make(chan struct{}, coders),
@@ -188,7 +206,11 @@ type Stats struct{ Outbox, OutboxCap, StreamsIn, StreamsOut int }
 // limits up to date. The caller holds the lock.
 func (p *Port) Stats() Stats {
 	p.rates.count(p.Counters)
-	return Stats{len(p.outbox.waiting), outboxPackets, p.peers.taken(), len(p.dialing)}
+	out := len(p.dialing)
+	if !p.cfg.SharesStreams {
+		out += p.sends.open()
+	}
+	return Stats{len(p.outbox.waiting), outboxPackets, p.peers.taken(), out}
 }
 
 // readFailed counts a failed read and pauses. It returns false if there is

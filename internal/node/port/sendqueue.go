@@ -4,28 +4,34 @@ import (
 	"context"
 	"slices"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/swim-go/swim/internal/core/params"
 	"github.com/swim-go/swim/wire"
 )
 
-// sendQueues has the messages of Send that go over streams; see carry.
+// sendQueues has the messages of Send that go over streams, and decides which
+// queues have a stream. If more need one than there are slots, they take turns.
 type sendQueues struct {
-	slots   chan struct{} // one for each open stream
-	waiting atomic.Int64  // number of queues that wait for a slot
+	slots int
 
-	mu     sync.Mutex
-	byAddr map[string]*sendQueue
+	mu      sync.Mutex
+	byAddr  map[string]*sendQueue
+	taken   int          // slots
+	waiting []*sendQueue // for a slot, the oldest first
 }
 
 // sendQueue has the messages to one address. sendQueues.mu guards it.
 type sendQueue struct {
-	to       string
-	wake     chan struct{}   // has a token after each change
-	messages []queuedMessage // the oldest first
-	written  int             // the number of leading messages that are on the stream
+	to          string
+	wake        chan struct{}   // has a token when the writer may have work
+	messages    []queuedMessage // the oldest first
+	written     int             // the number of leading messages that are on the stream
+	confirmedAt time.Time       // of the last receipt
+
+	hasSlot bool
+	heir    *sendQueue // gets the slot; no message is written any more
+	gaveWay bool       // its stream has stalled, so it ends no other for that
 }
 
 type queuedMessage struct {
@@ -33,36 +39,40 @@ type queuedMessage struct {
 	msg  wire.Message    // its payload never changes
 }
 
-func newSendQueues(streams int) *sendQueues {
-	return &sendQueues{slots: make(chan struct{}, streams), byAddr: make(map[string]*sendQueue)}
-}
+func newSendQueues(slots int) *sendQueues { return &sendQueues{slots: slots} }
 
 // add queues a message, unless it is queued already. If that needs a new queue,
-// it returns the queue. It drops messages whose calls have ended: while the
-// stream hangs, calls with short deadlines could fill the memory.
+// it returns the queue.
 func (s *sendQueues) add(call context.Context, to string, m *wire.Message) (started *sendQueue) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	q := s.byAddr[to]
 	if q == nil {
+		if s.byAddr == nil {
+			s.byAddr = make(map[string]*sendQueue)
+		}
 		q = &sendQueue{to: to, wake: make(chan struct{}, 1)}
 		s.byAddr[to], started = q, q
 	}
-	kept := q.messages[:q.written]
-	for _, o := range q.messages[q.written:] {
-		if o.call.Err() == nil {
-			kept = append(kept, o)
-		}
-	}
-	clear(q.messages[len(kept):])
-	q.messages = kept
-	if !slices.ContainsFunc(q.messages, func(o queuedMessage) bool { return o.msg.Seq == m.Seq }) {
+	q.dropEnded()
+	if q.index(m.Seq) < 0 {
 		next := queuedMessage{call, *m}
 		next.msg.Updates, next.msg.Broadcasts = nil, nil // empty, but the Machine uses their memory
 		q.messages = append(q.messages, next)
 		q.signal()
 	}
 	return started
+}
+
+// dropEnded drops the unwritten messages whose calls have ended: while the
+// stream hangs, calls with short deadlines could fill the memory.
+func (q *sendQueue) dropEnded() {
+	rest := slices.DeleteFunc(q.messages[q.written:], func(o queuedMessage) bool { return o.call.Err() != nil })
+	q.messages = q.messages[:q.written+len(rest)]
+}
+
+func (q *sendQueue) index(seq uint32) int {
+	return slices.IndexFunc(q.messages, func(o queuedMessage) bool { return o.msg.Seq == seq })
 }
 
 func (q *sendQueue) signal() {
@@ -72,20 +82,46 @@ func (q *sendQueue) signal() {
 	}
 }
 
-// next returns the message to write next, or nil, and whether written messages
-// wait for a confirmation. It drops messages whose calls have ended. If last is
-// set, no message is written any more.
-func (s *sendQueues) next(q *sendQueue, last bool) (m *wire.Message, unconfirmed bool) {
+// moves reports whether a message is in a queue that has had a receipt of late.
+func (s *sendQueues) moves(to string, seq uint32) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for !last && q.written < min(len(q.messages), params.MaxUnconfirmed) {
-		if next := q.messages[q.written]; next.call.Err() == nil {
-			q.written++
-			return &next.msg, true
-		}
-		q.messages = slices.Delete(q.messages, q.written, q.written+1)
+	q := s.byAddr[to]
+	return q != nil && q.index(seq) > 0 && time.Since(q.confirmedAt) < sendPatience
+}
+
+// A chore is what the writer of a stream has to do next.
+type chore uint8
+
+const (
+	write        chore = iota // a message
+	awaitReceipt              // or another message
+	awaitMessage              // the stream is idle
+	closeStream
+)
+
+// next returns the next chore, and sets m for write. A stream that is old takes
+// no more messages. Nor does one that has had its turn, while others wait.
+func (s *sendQueues) next(q *sendQueue, m *wire.Message, hadTurn, old bool) chore {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	q.dropEnded()
+	wanted := len(s.waiting) > 0
+	ends := old || q.heir != nil
+	switch {
+	case !ends && !(hadTurn && wanted) && q.written < min(len(q.messages), params.MaxUnconfirmed):
+		*m = q.messages[q.written].msg
+		q.written++
+		return write
+	case q.written > 0:
+		return awaitReceipt
+	case ends:
+		return closeStream
+	case wanted:
+		s.bequeath(q, 0)
+		return closeStream
 	}
-	return nil, q.written > 0
+	return awaitMessage
 }
 
 // confirm removes a written message. It returns false if there is none with that
@@ -93,53 +129,131 @@ func (s *sendQueues) next(q *sendQueue, last bool) (m *wire.Message, unconfirmed
 func (s *sendQueues) confirm(q *sendQueue, seq uint32) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	i := slices.IndexFunc(q.messages[:q.written], func(o queuedMessage) bool { return o.msg.Seq == seq })
-	if i < 0 {
+	i := q.index(seq)
+	if i < 0 || i >= q.written {
 		return false
 	}
 	q.messages = slices.Delete(q.messages, i, i+1)
 	q.written--
+	q.confirmedAt, q.gaveWay = time.Now(), false
 	q.signal()
 	return true
 }
 
-// rewind has the messages without a confirmation written again.
-func (s *sendQueues) rewind(q *sendQueue) {
+// oldestBytes returns the size of the payload whose receipt is due next.
+func (s *sendQueues) oldestBytes(q *sendQueue) int {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	q.written = 0
+	if q.written == 0 {
+		return 0
+	}
+	return len(q.messages[0].msg.Payload)
 }
 
-// empty removes all messages from a queue and returns them.
+// empty removes all messages from a queue without a stream, and returns them.
 func (s *sendQueues) empty(q *sendQueue) []queuedMessage {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	all := q.messages
-	q.messages, q.written = nil, 0
+	q.messages = nil
 	return all
 }
 
-// await waits until a queue has messages. If none come within sendLinger, it
-// removes the queue and returns false.
-func (s *sendQueues) await(q *sendQueue, closing <-chan struct{}) bool {
-	timer := time.NewTimer(sendLinger)
-	defer timer.Stop()
-	for late := false; ; {
-		s.mu.Lock()
-		waiting := len(q.messages) > 0
-		if !waiting && late {
-			delete(s.byAddr, q.to)
-		}
-		s.mu.Unlock()
-		if waiting || late {
-			return waiting
-		}
+// retire removes a queue without a stream if it is empty, and reports that.
+func (s *sendQueues) retire(q *sendQueue) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if q.dropEnded(); len(q.messages) > 0 {
+		return false
+	}
+	delete(s.byAddr, q.to)
+	if len(s.byAddr) == 0 { // a map never shrinks
+		s.byAddr, s.waiting = nil, nil
+	}
+	return true
+}
+
+// enter waits until q has a slot. It returns false if the node closes.
+func (s *sendQueues) enter(q *sendQueue, closing <-chan struct{}) bool {
+	s.request(q)
+	for !s.holds(q) {
 		select {
 		case <-q.wake:
-		case <-timer.C:
-			late = true
 		case <-closing:
 			return false
 		}
 	}
+	return true
+}
+
+// request finds a slot for q, or lets it wait for its turn.
+func (s *sendQueues) request(q *sendQueue) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.taken < s.slots {
+		s.taken++
+		q.hasSlot = true
+		return
+	}
+	// Any idle stream gives way. The one that was idle for longest would be the
+	// next one needed by a caller that goes round the members.
+	for _, o := range s.byAddr {
+		if o.hasSlot && o.heir == nil && len(o.messages) == 0 {
+			o.heir = q
+			o.signal()
+			return
+		}
+	}
+	s.waiting = append(s.waiting, q)
+}
+
+func (s *sendQueues) holds(q *sendQueue) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return q.hasSlot
+}
+
+// giveWay reports whether the stream of q, which has stalled, has to end for
+// another. Streams that share a slow link would end each other for ever, if
+// those that have given way counted.
+func (s *sendQueues) giveWay(q *sendQueue) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if q.hasSlot && q.heir == nil {
+		if i := slices.IndexFunc(s.waiting, func(o *sendQueue) bool { return !o.gaveWay }); i >= 0 {
+			s.bequeath(q, i)
+			q.gaveWay = true
+		}
+	}
+	return q.heir != nil
+}
+
+// bequeath promises the slot of q to a queue that waits.
+func (s *sendQueues) bequeath(q *sendQueue, waiter int) {
+	q.heir = s.waiting[waiter]
+	s.waiting = slices.Delete(s.waiting, waiter, waiter+1)
+}
+
+// leave passes on the slot of q, whose stream has ended. The messages without a
+// receipt will be written again.
+func (s *sendQueues) leave(q *sendQueue) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if q.heir == nil && len(s.waiting) > 0 {
+		s.bequeath(q, 0)
+	}
+	if q.heir == nil {
+		s.taken--
+	} else {
+		q.heir.hasSlot = true
+		q.heir.signal()
+	}
+	q.hasSlot, q.heir, q.written = false, nil, 0
+}
+
+// open returns the number of streams.
+func (s *sendQueues) open() int {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.taken
 }

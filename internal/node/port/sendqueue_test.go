@@ -19,7 +19,7 @@ func TestQueueForgetsEndedCalls(t *testing.T) {
 			q = started
 		}
 		s.add(call, "b", &wire.Message{Seq: seq}) // once more, which changes nothing
-		s.next(q, false)
+		s.next(q, new(wire.Message), false, false)
 		end()
 	}
 	if q.written != params.MaxUnconfirmed || len(q.messages) != params.MaxUnconfirmed+1 {

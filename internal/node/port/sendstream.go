@@ -1,6 +1,7 @@
 package port
 
 import (
+	"bufio"
 	"cmp"
 	"context"
 	"errors"
@@ -18,31 +19,34 @@ import (
 )
 
 // All messages of Send to one member share a stream, and are written without
-// waiting for the confirmation of the previous message:
+// waiting for the receipt of the previous message:
 //
-//	loop ─add─▶ sendQueue ─writeMessages─▶ member
-//	loop ◀──────────── readConfirmations ◀─┘
+//	loop ─add─▶ sendQueue ─writeMessages─▶ member: serveMessages
+//	loop ◀───────────────── readReceipts ◀─┘
 //
 // So a member whose port hangs occupies one stream, however many messages wait
-// for it, and other members do not notice. If the stream fails, the Machine
-// decides how and when each message is sent again.
+// for it, and other members do not notice. Both sides keep the stream while
+// messages come, and either may close it at any time to make room. If it fails,
+// the Machine decides how and when each message is sent again.
 
 const (
-	// streamShare is the part of Limits.Streams that these streams can use.
-	// Streams for broadcasts can use as many slots. The other slots are for joins,
-	// probes and member lists.
-	streamShare = 4
-	// sendLinger is the time for which a stream waits for further messages. The
-	// first stream to a member does not wait: most messages are single, and the
-	// member has a limited number of slots for streams.
-	sendLinger = 100 * time.Millisecond
-	// sendPatience is the time without progress after which a stream gives
-	// way to a stream to another member. If none waits, the time is
-	// Limits.StreamTimeout.
+	// keepIdle is the time for which a kept stream waits for another message, but
+	// at most half of Limits.StreamTimeout, after which the member closes it.
+	keepIdle = 5 * time.Second
+	// briefIdle is that time for a stream that the member does not keep.
+	briefIdle = 100 * time.Millisecond
+	// sendTurn is the time for which a new stream takes messages although other
+	// queues wait for its slot.
+	sendTurn = 5 * time.Millisecond
+	// sendPatience is the time without progress after which a stream gives way
+	// to a queue that waits.
 	sendPatience = time.Second
 	// sendDialTime is the maximum time to open a stream. It leaves time for
 	// two retransmissions of TCP.
 	sendDialTime = 4 * time.Second
+	// maxBusyPause is the last pause before another stream to a member that has
+	// no room for one. After that, the messages go back to the Machine.
+	maxBusyPause = 160 * time.Millisecond
 )
 
 var (
@@ -60,202 +64,263 @@ func (p *Port) Post(call context.Context, to string, m *wire.Message) {
 	}
 }
 
-// carry opens streams for a queue until no message has come for a while.
+// Carries reports whether a message only waits for earlier ones, on a stream
+// that works. A copy in a packet would add to the load of its receiver.
+func (p *Port) Carries(to string, seq uint32) bool { return p.sends.moves(to, seq) }
+
+// carry opens streams for a queue until it is empty.
 func (p *Port) carry(q *sendQueue) {
-	for linger := false; p.sends.await(q, p.Closing); linger = true {
-		confirmed, err := p.sendOver(q, linger)
-		if err == nil || confirmed > 0 && errors.Is(err, cause.ErrRejected) && cause.Of(err) == nil {
-			// The member may close a stream that works, because it
-			// needs the slot.
-			p.sends.rewind(q)
-			continue
+	var busy backoff
+	for p.Context.Err() == nil && !p.sends.retire(q) {
+		worked, err := p.sendOver(q)
+		if worked {
+			busy.reset()
 		}
-		if p.Log.Debugs() {
-			p.Log.Debug("sending messages over a stream failed", "to", q.to, "error", err)
-		}
-		for _, m := range p.sends.empty(q) {
-			p.handler.Failed(Failure{Seq: m.msg.Seq, Kind: protocol.User, Stream: true, Err: err})
+		switch {
+		case err == nil, err == errGaveWay:
+		case worked && err != errStuck && cause.Of(err) == nil: // the member has closed it
+		case cause.IsBusy(err) && busy.pause < maxBusyPause:
+			busy.wait(p.Closing)
+		default:
+			p.failMessages(q, err)
 		}
 	}
 }
 
-// sendStream is an open stream for a queue.
+// failMessages gives the messages of a queue back to the Machine.
+func (p *Port) failMessages(q *sendQueue, err error) {
+	if p.Log.Debugs() {
+		p.Log.Debug("sending messages over a stream failed", "to", q.to, "error", err)
+	}
+	for _, m := range p.sends.empty(q) {
+		p.handler.Failed(Failure{Seq: m.msg.Seq, Kind: protocol.User, Stream: true, Err: err})
+	}
+}
+
+// sendStream is the stream of a queue.
 type sendStream struct {
 	*conn
-	*sendQueue
-	env       *support.Env
-	moved     atomic.Int64 // the elapsed time at which the peer has taken or sent data last
-	confirmed int
-	ended     chan struct{} // closed when no more confirmations are read
-	err       error         // the reason; set before ended is closed
+	queue *sendQueue
+	env   *support.Env
+	end   context.CancelCauseFunc
+
+	sent     int64 // the number of messages that are written
+	dialSlot bool  // it holds a slot in Port.dialing
+
+	receipts atomic.Int64
+	kept     atomic.Bool  // the member keeps it
+	moved    atomic.Int64 // the elapsed time of its last progress
+
+	ended chan struct{} // closed when no more receipts are read
+	err   error         // the reason; set before ended is closed
 }
 
-// sendOver opens a stream and sends the messages of a queue over it. It returns
-// the number of confirmed messages.
-func (p *Port) sendOver(q *sendQueue, linger bool) (confirmed int, err error) {
-	p.sends.waiting.Add(1)
-	leave, ok := p.enterStream()
-	p.sends.waiting.Add(-1)
-	if !ok {
-		return 0, cause.ErrClosed
+// sendOver opens a stream and sends the messages of a queue over it. It reports
+// whether any was confirmed.
+func (p *Port) sendOver(q *sendQueue) (worked bool, err error) {
+	if !p.sends.enter(q, p.Closing) {
+		return false, cause.ErrClosed
 	}
-	defer leave()
+	defer p.sends.leave(q)
 	ctx, cancel := context.WithCancelCause(p.Context)
 	defer cancel(nil)
-	s := &sendStream{sendQueue: q, env: p.Env, ended: make(chan struct{}), err: support.ErrNotReturned}
+	s := &sendStream{queue: q, env: p.Env, end: cancel, ended: make(chan struct{}), err: support.ErrNotReturned}
+	s.dialSlot = p.cfg.SharesStreams && p.awaitDialSlot()
+	defer func() {
+		if s.dialSlot {
+			<-p.dialing
+		}
+	}()
 	s.touch()
-	go p.endIfStuck(ctx, s, cancel)
+	go p.endIfStuck(ctx, s)
 
-	most := min(sendDialTime, p.cfg.StreamTimeout)
-	dialing, opened := context.WithTimeoutCause(ctx, most, fmt.Errorf("no connection within %v", most))
-	s.conn, err = p.dialStream(dialing, q.to)
-	late := context.Cause(dialing)
-	opened()
-	if err != nil {
-		p.Counters.DialErrors.Add(1)
-		return 0, cmp.Or(context.Cause(ctx), error(cause.DialError{Err: cmp.Or(late, err)}))
+	if s.conn, err = p.dialMember(ctx, q.to); err != nil {
+		return false, cmp.Or(context.Cause(ctx), err)
 	}
 	closeConn := closeWith(ctx, s.conn)
 	go func() {
 		defer close(s.ended)
-		s.err = p.readConfirmations(ctx, s)
+		defer s.Close() // a write may block
+		s.err = p.readReceipts(ctx, s)
 	}()
-	err = p.writeMessages(ctx, s, linger)
+	err = p.writeMessages(ctx, s)
+	if isClosed(err) { // the member may have said why
+		support.Sleep(rejectTime, s.ended)
+	}
 	closeConn()
 	<-s.ended
-	if err == nil {
-		return s.confirmed, nil
+	if err != nil {
+		err = cmp.Or(context.Cause(ctx), s.err)
 	}
-	return s.confirmed, cmp.Or(context.Cause(ctx), s.err) // if the peer has closed it, the read error says more
+	return s.receipts.Load() > 0, err
 }
 
-// enterStream waits for a slot for a stream, and returns a function that frees
-// it. It returns false if the node closes.
-func (p *Port) enterStream() (leave func(), ok bool) {
-	slots := []chan struct{}{p.sends.slots, p.dialing}
-	for i, c := range slots {
-		if c == p.dialing && len(c) == cap(c) && p.pings.replace() {
-			break
-		}
-		select {
-		case c <- struct{}{}:
-		case <-p.Closing:
-			free(slots[:i])
-			return nil, false
-		}
+// awaitDialSlot takes a slot in p.dialing. It returns false if the node closes.
+func (p *Port) awaitDialSlot() bool {
+	if len(p.dialing) == cap(p.dialing) && p.spare.replace() {
+		return true
 	}
-	return func() { free(slots) }, true
+	select {
+	case p.dialing <- struct{}{}:
+		return true
+	case <-p.Closing:
+		return false
+	}
+}
+
+func (p *Port) dialMember(ctx context.Context, to string) (*conn, error) {
+	most := min(sendDialTime, p.cfg.StreamTimeout)
+	ctx, cancel := context.WithTimeoutCause(ctx, most, fmt.Errorf("no connection within %v", most))
+	defer cancel()
+	conn, err := p.dialStream(ctx, to)
+	if err != nil {
+		p.Counters.DialErrors.Add(1)
+		return nil, cause.DialError{Err: cmp.Or(context.Cause(ctx), err)}
+	}
+	return conn, nil
 }
 
 // endIfStuck ends a stream that makes no progress.
-func (p *Port) endIfStuck(ctx context.Context, s *sendStream, end context.CancelCauseFunc) {
+func (p *Port) endIfStuck(ctx context.Context, s *sendStream) {
 	for support.Sleep(sendPatience, ctx.Done()) {
 		still := p.Elapsed() - time.Duration(s.moved.Load())
+		// A message that was written may still be leaving the buffers of this host.
+		leaving := min(timeFor(p.sends.oldestBytes(s.queue), minStreamRate), p.cfg.StreamTimeout)
 		switch {
-		case still >= p.cfg.StreamTimeout:
-			end(errStuck)
-		case still >= sendPatience && p.sends.waiting.Load() > 0:
-			end(errGaveWay)
+		case still >= p.cfg.StreamTimeout+leaving.Truncate(sendPatience):
+			s.end(errStuck)
+		case still >= sendPatience && p.sends.giveWay(s.queue):
+			s.end(errGaveWay)
 		}
 	}
 }
 
-// writeMessages writes the messages of a queue until all are confirmed. If
-// linger is set it waits a little for further messages. It ends before the
-// other side would end the stream, after Limits.StreamTimeout.
-func (p *Port) writeMessages(ctx context.Context, s *sendStream, linger bool) error {
+// writeMessages writes the messages of a queue. It returns nil when the stream
+// is no longer needed, is old, or has to make room.
+func (p *Port) writeMessages(ctx context.Context, s *sendStream) error {
 	idle := support.NewStoppedTimer()
 	defer idle.Stop()
-	for began := p.Elapsed(); ; {
-		old := p.Elapsed()-began > p.cfg.StreamTimeout/2
-		m, unconfirmed := p.sends.next(s.sendQueue, old)
-		if m != nil {
+	opened, life := time.Now(), s.life()/3*2 // well before the member ends it
+	m := new(wire.Message)
+	for {
+		age := time.Since(opened)
+		old := age > life || !s.kept.Load() && age > p.cfg.StreamTimeout/2
+		used := s.sent > 0
+		switch p.sends.next(s.queue, m, used && age > sendTurn, used && old) {
+		case write:
 			if err := p.writeMessage(ctx, s, m); err != nil {
 				return err
 			}
-			continue
-		}
-		var late <-chan time.Time
-		if !unconfirmed {
-			if !linger || old {
+			m.Payload = nil
+		case awaitReceipt:
+			select {
+			case <-s.queue.wake:
+			case <-s.ended:
+				return s.err
+			}
+		case awaitMessage:
+			if !p.rest(s, idle) {
 				return nil
 			}
-			idle.Reset(sendLinger)
-			late = idle.C
-		}
-		select {
-		case <-s.wake:
-		case <-late:
+		case closeStream:
 			return nil
-		case <-s.ended:
-			return s.err
 		}
 	}
+}
+
+// rest waits while a stream is idle, and returns false if it has to end.
+func (p *Port) rest(s *sendStream, idle *time.Timer) (goesOn bool) {
+	if s.dialSlot {
+		offer := p.spare.add(s.end)
+		defer func() {
+			s.dialSlot = p.spare.remove(offer)
+			goesOn = goesOn && s.dialSlot
+		}()
+	}
+	if s.kept.Load() {
+		idle.Reset(min(keepIdle, p.cfg.StreamTimeout/2))
+	} else {
+		idle.Reset(briefIdle)
+	}
+	select {
+	case <-s.queue.wake:
+		return true
+	case <-idle.C:
+	case <-s.ended:
+	}
+	return false
 }
 
 // writeMessage writes one message. If it cannot be encoded, later messages go on.
 func (p *Port) writeMessage(ctx context.Context, s *sendStream, m *wire.Message) error {
-	data, err := p.encodeFrame(ctx, m)
-	if err != nil && ctx.Err() == nil {
-		p.sends.confirm(s.sendQueue, m.Seq)
+	frame, err := p.buildFrame(ctx, m)
+	if err != nil {
+		p.sends.confirm(s.queue, m.Seq)
 		p.handler.Failed(Failure{Seq: m.Seq, Kind: protocol.User, Stream: true, Err: err})
-		return nil
+		return ctx.Err()
 	}
-	if err == nil {
-		err = p.writeFrame(s, data)
-	}
+	err = p.sendFrame(s, frame)
+	s.sent++
 	return err
 }
 
 func (s *sendStream) touch() { s.moved.Store(int64(s.env.Elapsed())) }
 
-// Write writes p in parts, to notice whether the peer takes them.
+// Write writes p in parts, to notice whether the peer takes them. That is no
+// progress while an earlier receipt is due: buffers take many short messages.
 func (s *sendStream) Write(p []byte) (written int, err error) {
-	for written < len(p) && err == nil {
+	for {
+		if s.receipts.Load() == s.sent {
+			s.touch()
+		}
+		if written == len(p) || err != nil {
+			return written, err
+		}
 		var n int
-		n, err = s.conn.Write(p[written:min(written+writeChunkBytes, len(p))])
+		n, err = s.conn.Write(p[written:min(written+largeChunkBytes, len(p))])
 		written += n
-		s.touch()
 	}
-	return written, err
 }
 
-// readConfirmations passes the responses of the member to the loop. It returns
-// why there are no more.
-func (p *Port) readConfirmations(ctx context.Context, s *sendStream) error {
-	from := step.Path{Addr: s.to, Stream: true}
+// readReceipts passes the responses of the member to the loop. It returns why
+// there are no more.
+func (p *Port) readReceipts(ctx context.Context, s *sendStream) error {
+	from := step.Path{Addr: s.queue.to, Stream: true}
+	frame := p.newFrameReader(s.conn)
+	frame.stream = bufio.NewReaderSize(s.conn, readAheadBytes)
+	defer frame.free()
 	for {
-		frame, err := p.receiveFrame(s.conn)
-		if err == nil {
-			p.countFrame(s.conn, frame, nil)
-			if err = rejectionIn(frame.first()); err != nil {
-				frame.free()
-			}
-		}
-		if err == nil {
-			if s.confirmed == 0 { // a stream may know it only after a Read
-				from.Identity = p.identity(s.conn)
-			}
-			err = p.withMessage(ctx, frame, from, func(in *Inbound) error {
-				if !p.sends.confirm(s.sendQueue, in.Msg.Seq) {
-					return cause.ErrUnanswered
-				}
-				_, err := p.submit(ctx, in)
-				return err
-			})
-		}
-		switch {
-		case isClosed(err):
+		if err := frame.read(ctx); isClosed(err) {
 			return cause.ErrRejected
-		case err != nil:
+		} else if err != nil {
 			return err
 		}
-		s.confirmed++
-		s.touch()
+		p.countFrame(s.conn, frame, nil)
+		if err := rejectionIn(frame.first()); err != nil {
+			return err
+		}
+		if s.receipts.Load() == 0 { // a stream may know it only after a Read
+			from.Identity = p.identity(s.conn)
+		}
+		err := p.withPooledMessage(ctx, frame, from, func(in *Inbound) error { return p.takeReceipt(ctx, s, in) })
+		if err != nil {
+			return err
+		}
 	}
+}
+
+func (p *Port) takeReceipt(ctx context.Context, s *sendStream, in *Inbound) error {
+	s.kept.Store(*protocol.ReceiptStatus(&in.Msg) == protocol.StreamKept)
+	if in.Msg.Kind != protocol.Receipt || !p.sends.confirm(s.queue, in.Msg.Seq) {
+		return cause.ErrUnanswered
+	}
+	s.receipts.Add(1)
+	s.touch()
+	_, err := p.submit(ctx, in)
+	return err
 }
 
 // isClosed reports whether a peer has closed a stream.
 func isClosed(err error) bool {
-	return errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) || sockerr.Of(err) == sockerr.Reset
+	return err != nil && (errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) || sockerr.Of(err) == sockerr.Reset)
 }

@@ -31,11 +31,18 @@ const (
 	// minStreamRate is the number of bytes per second that a peer has to move
 	// afterwards.
 	minStreamRate = 16 << 10
+	// minMemberRate is that number for the host of a member, whose link may carry
+	// transfers to all other members at once.
+	minMemberRate = 128
+	// memberTimeouts times Limits.StreamTimeout is the time that the request of
+	// such a host may take. By default, Send gives up after as long.
+	memberTimeouts = 3
 	// minArriveTime is the time for which a new stream is not replaced. It is
 	// shorter than a flood at the rates of Limits needs to fill all room.
 	minArriveTime = 100 * time.Millisecond
 	// arrivingPerSlot times the number of slots is the maximum number of streams
-	// without a slot.
+	// that arrive or wait. The only such stream of a member's host can also use
+	// the room of kept streams: all members may answer a question at once.
 	arrivingPerSlot = 8
 	// minSlotTime is the time for which a peer keeps its slot while it does not
 	// read.
@@ -51,7 +58,9 @@ const (
 
 // peerStreams has the streams that peers have opened.
 type peerStreams struct {
-	most     int           // the number of slots
+	most     int // the number of slots
+	mostKept int
+	room     int           // for all streams without a slot, including the kept ones
 	freed    chan struct{} // wakes a stream that waits for a slot
 	replaced *atomic.Uint64
 
@@ -59,6 +68,8 @@ type peerStreams struct {
 	open    map[*peerStream]struct{}
 	inSlots int // the number of taken slots
 	byHost  map[netaddr.Network]int
+	kept    map[*peerStream]struct{} // not in open; see keep
+	full    bool                     // a stream could not be kept
 }
 
 // peerStream is a stream of a peer. One goroutine uses it.
@@ -66,13 +77,17 @@ type peerStream struct {
 	*conn
 	all     *peerStreams
 	host    netaddr.Network
-	watcher string // the name of the peer if it watches this node: then the stream stays open
+	member  bool          // the host has a member
+	silence time.Duration // the longest time without a byte, if it is not 0
+	gaveWay chan struct{} // closed when replaced is set
+	watcher string        // the name of the peer if it watches this node: then the stream stays open
 
 	// Guarded by all.mu.
 	stage    stage
 	began    time.Time // when the stage began
-	moved    int64     // bytes since then
+	moved    int       // bytes since then
 	replaced bool
+	idle     bool // it is kept, and between two messages
 }
 
 // stage is the part of its life that a stream is in.
@@ -85,9 +100,9 @@ const (
 	responding              // the peer takes the response
 )
 
-func newPeerStreams(most int, replaced *atomic.Uint64) *peerStreams {
+func newPeerStreams(most, mostKept, room int, replaced *atomic.Uint64) *peerStreams {
 	return &peerStreams{
-		most: most, replaced: replaced, freed: make(chan struct{}, 1),
+		most: most, mostKept: mostKept, room: room, replaced: replaced, freed: make(chan struct{}, 1),
 		open: make(map[*peerStream]struct{}), byHost: make(map[netaddr.Network]int),
 	}
 }
@@ -96,16 +111,19 @@ func newPeerStreams(most int, replaced *atomic.Uint64) *peerStreams {
 func (t *peerStreams) taken() int {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	return len(t.open)
+	return len(t.open) + len(t.kept)
 }
 
 // admit adds a stream, which replaces another if there are too many. It returns
 // nil if the others are young or have complete requests.
-func (t *peerStreams) admit(conn *conn) *peerStream {
-	s := &peerStream{conn: conn, all: t, host: netaddr.NetworkOf(conn.RemoteAddr().String()), began: time.Now()}
+func (t *peerStreams) admit(conn *conn, member bool) *peerStream {
+	s := &peerStream{
+		conn: conn, all: t, host: netaddr.NetworkOf(conn.RemoteAddr().String()), member: member,
+		gaveWay: make(chan struct{}), began: time.Now(),
+	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if len(t.open)-t.inSlots >= arrivingPerSlot*t.most {
+	if !t.hasRoom(s) {
 		v := t.slowest(arriving)
 		if v == nil || time.Since(v.began) < minArriveTime {
 			return nil
@@ -116,6 +134,14 @@ func (t *peerStreams) admit(conn *conn) *peerStream {
 	t.open[s] = struct{}{}
 	t.byHost[s.host]++
 	return s
+}
+
+func (t *peerStreams) hasRoom(s *peerStream) bool {
+	arrivals := len(t.open) - t.inSlots
+	if arrivals+len(t.kept) >= t.room {
+		return false
+	}
+	return arrivals < arrivingPerSlot*t.most || s.member && t.byHost[s.host] == 0
 }
 
 // slowest returns the stream to replace among the streams in a stage, or nil.
@@ -132,9 +158,16 @@ func (t *peerStreams) slowest(in stage) (v *peerStream) {
 }
 
 func (t *peerStreams) replace(s *peerStream) {
-	s.replaced = true
+	s.giveWay()
 	t.remove(s)
 	t.replaced.Add(1)
+}
+
+func (s *peerStream) giveWay() {
+	if !s.replaced {
+		s.replaced = true
+		close(s.gaveWay)
+	}
 }
 
 func (t *peerStreams) remove(s *peerStream) {
@@ -217,23 +250,31 @@ func (s *peerStream) release() {
 	defer s.all.mu.Unlock()
 	s.all.remove(s)
 	s.all.wake()
+	delete(s.all.kept, s)
+	if len(s.all.kept) == 0 { // a map never shrinks
+		s.all.kept = nil
+	}
 }
 
-// setStage begins the next stage, other than processing. After a response, the
-// stream has no slot until the next request.
+// setStage begins the next stage, other than processing.
 func (s *peerStream) setStage(next stage) {
 	s.all.mu.Lock()
 	defer s.all.mu.Unlock()
-	if _, open := s.all.open[s]; open && s.stage >= processing && next < processing {
-		s.all.inSlots--
-		s.all.wake()
-	}
 	s.began, s.moved, s.stage = time.Now(), 0, next
 }
 
 // deadline returns the time until which the peer has to move more bytes.
 func (s *peerStream) deadline() time.Time {
-	return s.began.Add(streamGrace + time.Duration(s.moved)*time.Second/minStreamRate)
+	rate := minStreamRate
+	if s.member {
+		rate = minMemberRate
+	}
+	return s.began.Add(streamGrace + timeFor(s.moved, rate))
+}
+
+// timeFor returns the time that bytes take at a rate per second.
+func timeFor(bytes, rate int) time.Duration {
+	return time.Duration(bytes) * time.Second / time.Duration(rate)
 }
 
 // interrupt ends the arrival of a request. The goroutine of the stream tells the
@@ -241,7 +282,7 @@ func (s *peerStream) deadline() time.Time {
 func (s *peerStream) interrupt() {
 	s.all.mu.Lock()
 	defer s.all.mu.Unlock()
-	s.replaced = true
+	s.giveWay()
 	s.stopReading()
 }
 
@@ -255,13 +296,17 @@ func (s *peerStream) extend(set func(time.Time) error) error {
 	if s.replaced {
 		return cause.ErrCrowded
 	}
-	return set(s.deadline())
+	deadline := s.deadline()
+	if s.silence > 0 && time.Until(deadline) > s.silence {
+		deadline = time.Now().Add(s.silence)
+	}
+	return set(deadline)
 }
 
 func (s *peerStream) addMoved(n int) {
 	s.all.mu.Lock()
 	defer s.all.mu.Unlock()
-	s.moved += int64(n)
+	s.moved += n
 }
 
 // wasReplaced reports whether another stream has replaced s.

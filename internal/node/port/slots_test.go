@@ -42,11 +42,11 @@ func newPipe(t *testing.T, from string) (end *pipeEnd, peer net.Conn) {
 func TestSlowestOfTheGreediestGivesWay(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var replaced atomic.Uint64
-		table := newPeerStreams(1, &replaced)
+		table := newPeerStreams(1, 1, arrivingPerSlot, &replaced)
 		admit := func(from string) (*peerStream, net.Conn) {
 			end, peer := newPipe(t, from)
 			start := time.Now()
-			s := table.admit(&conn{Conn: end, closers: newClosers()})
+			s := table.admit(&conn{Conn: end, closers: newClosers()}, false)
 			if took := time.Since(start); took > 0 {
 				t.Errorf("admitted after %v", took)
 			}
@@ -104,10 +104,10 @@ func TestSlowestOfTheGreediestGivesWay(t *testing.T) {
 // requests are read.
 func TestYoungStreamsStay(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		table := newPeerStreams(1, new(atomic.Uint64))
+		table := newPeerStreams(1, 1, arrivingPerSlot, new(atomic.Uint64))
 		admitted := 0
 		for range 3 * arrivingPerSlot {
-			if end, _ := newPipe(t, "10.0.0.1:1"); table.admit(&conn{Conn: end, closers: newClosers()}) != nil {
+			if end, _ := newPipe(t, "10.0.0.1:1"); table.admit(&conn{Conn: end, closers: newClosers()}, false) != nil {
 				admitted++
 			}
 		}
@@ -121,10 +121,10 @@ func TestYoungStreamsStay(t *testing.T) {
 // loses its slot after a minimum time.
 func TestSlotsAreKeptForAWhile(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		table := newPeerStreams(1, new(atomic.Uint64))
+		table := newPeerStreams(1, 1, arrivingPerSlot, new(atomic.Uint64))
 		request := func(from string, closing chan struct{}) (s *peerStream, ok bool, took time.Duration) {
 			end, _ := newPipe(t, from)
-			s, start := table.admit(&conn{Conn: end, closers: newClosers()}), time.Now()
+			s, start := table.admit(&conn{Conn: end, closers: newClosers()}, false), time.Now()
 			ok = s.takeSlot(closing)
 			return s, ok, time.Since(start)
 		}
@@ -161,7 +161,7 @@ func TestWritesHaveToMakeHeadway(t *testing.T) {
 			whole bool
 		}{{2 * minStreamRate, true}, {minStreamRate / 8, false}, {0, false}} {
 			end, peer := newPipe(t, "a")
-			s := newPeerStreams(1, new(atomic.Uint64)).admit(&conn{Conn: end, closers: newClosers()})
+			s := newPeerStreams(1, 1, arrivingPerSlot, new(atomic.Uint64)).admit(&conn{Conn: end, closers: newClosers()}, false)
 			stop := make(chan struct{})
 			go func() {
 				buf := make([]byte, 1024)

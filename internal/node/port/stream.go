@@ -2,13 +2,12 @@ package port
 
 import (
 	"context"
-	"errors"
-	"io"
 	"strings"
+	"sync"
+	"time"
 
 	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/node/cause"
-	"github.com/swim-go/swim/internal/node/support"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/wire"
 )
@@ -26,12 +25,14 @@ func (p *Port) acceptStreams() {
 			continue
 		}
 		pause.reset()
-		if from := conn.RemoteAddr().String(); !p.rates.allowStream(p.Elapsed(), from, p.sources.HasHost(from)) {
+		from := conn.RemoteAddr().String()
+		member := p.sources.HasHost(from)
+		if !p.rates.allowStream(p.Elapsed(), from, member) {
 			p.reject(conn, cause.ErrRate)
 			_ = conn.Close()
 			continue
 		}
-		s := p.peers.admit(conn)
+		s := p.peers.admit(conn, member)
 		if s == nil {
 			p.Counters.TooManyStreams.Add(1)
 			p.reject(conn, cause.ErrCrowded)
@@ -46,41 +47,49 @@ func (p *Port) acceptStreams() {
 	}
 }
 
-// serve answers the request of a peer's stream. After a message of a member, it
-// reads the next request.
+// serve answers the request of a peer's stream, and keeps the stream if that is
+// a message or a watch.
 func (p *Port) serve(s *peerStream) {
-	ctx, cancel := context.WithTimeout(p.Context, p.cfg.StreamTimeout)
+	ctx, cancel := context.WithCancel(p.Context)
 	defer cancel()
+	limit := time.AfterFunc(p.cfg.StreamTimeout, cancel)
+	defer limit.Stop()
 	stop := context.AfterFunc(ctx, func() { _ = s.Close() })
-	p.serveRequests(ctx, s)
+	err := p.serveRequests(ctx, s, limit)
+	p.reject(s.conn, err)
+	if err != nil && p.Log.Debugs() {
+		p.Log.Debug("a stream of a peer ended early", "from", s.RemoteAddr().String(), "error", err)
+	}
 	if stop() && s.watcher != "" {
+		limit.Stop()
 		s.release()
 		p.hold(s.watcher, s.conn)
 	}
 }
 
-func (p *Port) serveRequests(ctx context.Context, s *peerStream) {
-	frame, err := p.readFrame(s)
-	for err == nil {
-		var more bool
-		if more, err = p.respond(ctx, s, frame); !more {
-			break
-		}
-		frame, err = p.receiveFrame(s)
-		if errors.Is(err, io.EOF) { // between two messages
-			return
-		}
-		p.countFrame(s, frame, err)
+// serveRequests answers the first request, and further ones if the stream is
+// kept. limit ends ctx.
+func (p *Port) serveRequests(ctx context.Context, s *peerStream, limit *time.Timer) error {
+	if s.member {
+		s.silence = p.cfg.StreamTimeout
+		limit.Reset(memberTimeouts * p.cfg.StreamTimeout)
 	}
-	p.reject(s.conn, err)
-	if err != nil && p.Log.Debugs() {
-		p.Log.Debug("a stream of a peer ended early", "from", s.RemoteAddr().String(), "error", err)
+	frame, err := p.readFrame(ctx, s)
+	if err != nil {
+		return err
 	}
+	from := step.Path{Addr: s.RemoteAddr().String(), Stream: true, Identity: p.identity(s.conn)}
+	if kept, err := p.respond(ctx, s, from, frame); !kept || err != nil {
+		return err
+	}
+	return p.serveMessages(ctx, s, from, limit)
 }
 
-// respond answers the request in a frame. It returns true if another request
-// may follow.
-func (p *Port) respond(ctx context.Context, s *peerStream, frame *unopenedFrame) (more bool, err error) {
+// respond answers the first request of a stream, and reports whether the stream
+// is kept.
+func (p *Port) respond(ctx context.Context, s *peerStream, from step.Path, frame *frameReader) (kept bool, err error) {
+	ctx, cancel := context.WithTimeout(ctx, p.cfg.StreamTimeout)
+	defer cancel()
 	if !s.takeSlot(p.Closing) {
 		frame.free()
 		p.Counters.TooManyStreams.Add(1)
@@ -88,13 +97,10 @@ func (p *Port) respond(ctx context.Context, s *peerStream, frame *unopenedFrame)
 	}
 	var response *wire.Message
 	var sender string
-	from := step.Path{Addr: s.RemoteAddr().String(), Stream: true, Identity: p.identity(s.conn)}
 	err = p.withMessage(ctx, frame, from, func(in *Inbound) (err error) {
 		sender = strings.Clone(in.Msg.Sender.Name)
-		if response, err = p.submit(ctx, in); err != nil || response != nil {
-			return err
-		}
-		return p.handler.Unanswered(&in.Msg)
+		response, err = p.answer(ctx, s, in)
+		return err
 	})
 	if err != nil || response == nil {
 		return false, err
@@ -108,7 +114,7 @@ func (p *Port) respond(ctx context.Context, s *peerStream, frame *unopenedFrame)
 	if watched {
 		response.Payload = []byte(p.socketEnds(s.conn, false))
 	}
-	message, err := p.encodeFrame(ctx, response)
+	message, err := p.encodeFrame(ctx, nil, response)
 	if err != nil {
 		return false, err
 	}
@@ -116,39 +122,59 @@ func (p *Port) respond(ctx context.Context, s *peerStream, frame *unopenedFrame)
 	if watched {
 		s.watcher = sender
 	}
-	if err := p.writeFrame(s, message); err != nil || response.Kind != protocol.Receipt {
-		return false, err
-	}
-	s.setStage(waiting)
-	if !p.slowDown(ctx, s.RemoteAddr().String()) {
-		return false, nil
-	}
-	s.setStage(arriving)
-	return true, nil
+	kept = response.Kind == protocol.Receipt && *protocol.ReceiptStatus(response) == protocol.StreamKept
+	return kept, p.writeFrame(s, message)
 }
 
-// slowDown waits until a host may send the next message over a stream. It
-// returns false if ctx ends first.
-func (p *Port) slowDown(ctx context.Context, from string) bool {
-	for !p.rates.messages.AllowHost(p.Elapsed(), from) {
-		if !support.Sleep(messagePause, ctx.Done()) {
-			return false
-		}
+// answer returns the response to a request, or why there is none if the peer has
+// to be told.
+func (p *Port) answer(ctx context.Context, s *peerStream, in *Inbound) (response *wire.Message, err error) {
+	if in.Msg.Kind == protocol.User {
+		response, err = p.takeMessage(ctx, s, in)
+	} else {
+		response, err = p.submit(ctx, in)
 	}
-	return true
+	if response == nil && err == nil {
+		err = p.handler.Unanswered(&in.Msg)
+	}
+	return response, err
 }
 
 // withMessage decodes the message in a frame and calls use with it. A frame can
 // decode to hundreds of times its size, so only a few messages exist at the
 // same time, however many streams are open.
-func (p *Port) withMessage(ctx context.Context, frame *unopenedFrame, from step.Path, use func(*Inbound) error) error {
+func (p *Port) withMessage(ctx context.Context, frame *frameReader, from step.Path, use func(*Inbound) error) error {
+	return p.decodeFrame(ctx, frame, from, nil, use)
+}
+
+// withPooledMessage is withMessage for a use that keeps no part of the message.
+func (p *Port) withPooledMessage(ctx context.Context, frame *frameReader, from step.Path, use func(*Inbound) error) error {
+	return p.decodeFrame(ctx, frame, from, &p.messages, func(in *Inbound) error {
+		if err := use(in); err != nil {
+			return err // the loop may still have it
+		}
+		in.Msg.Reset()
+		in.CanWait = false
+		p.messages.Put(in)
+		return nil
+	})
+}
+
+func (p *Port) decodeFrame(ctx context.Context, frame *frameReader, from step.Path, pool *sync.Pool, use func(*Inbound) error) error {
 	defer frame.free()
 	if err := p.beginCoding(ctx); err != nil {
 		return err
 	}
 	defer p.endCoding()
-	in := &Inbound{From: from, Reply: make(chan *wire.Message, 1)}
-	if err := p.decode(in, frame.packet(), from.Addr, p.cfg.StreamBytes); err != nil {
+	var in *Inbound
+	if pool != nil {
+		in, _ = pool.Get().(*Inbound)
+	}
+	if in == nil {
+		in = &Inbound{Reply: make(chan *wire.Message, 1)}
+	}
+	in.From, in.packet = from, frame.appendTo(in.packet[:0])
+	if err := p.decode(in, in.packet, from.Addr, p.cfg.StreamBytes); err != nil {
 		return err
 	}
 	frame.free()
@@ -169,15 +195,11 @@ func (p *Port) submit(ctx context.Context, in *Inbound) (*wire.Message, error) {
 // Reply gives a response to the goroutine that serves the stream of the request
 // in. A response to an earlier request comes too late: its stream is closed.
 func (p *Port) Reply(response *step.Packet, in *Inbound) {
-	if in == nil || in.Reply == nil || in.From.Addr != response.To {
+	if in == nil || in.Reply == nil || in.From.Addr != response.To || in.response != nil {
 		p.Counters.StreamsGone.Add(1)
 		return
 	}
-	select {
-	case in.Reply <- clone(response.Msg):
-	default:
-		p.Counters.StreamsGone.Add(1)
-	}
+	in.response = clone(response.Msg)
 }
 
 // closeWith closes a stream when ctx ends, even if it is being read or written,

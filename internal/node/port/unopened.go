@@ -1,10 +1,8 @@
 package port
 
 import (
-	"encoding/binary"
-	"errors"
-	"fmt"
-	"io"
+	"context"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -15,211 +13,185 @@ import (
 
 // A frame on a stream can be as large as Limits.StreamBytes, and a node knows
 // only when it has all of it whether the sender has the key. So all frames that
-// are not opened yet share one budget. If it is used up, a frame of the host
-// with the most such bytes gives way. Its sender is told, and joins again.
+// are not opened yet share one budget.
 //
-// Frames arrive in chunks of one size, which are reused. A buffer that grows
-// would leave garbage behind, and a flood more of it than is collected in time.
+// A frame pays as its bytes arrive, but only while the rest of it would fit too.
+// So some frame can always finish. The others wait, which slows their senders,
+// and get room for their whole rest in turn. A frame that waits takes the room
+// of frames that have stalled, and of unknown hosts that hold more than its own.
 
 const (
 	// minUnopenedBytes is the least budget. It is larger if one frame of the
 	// maximum size takes most of that.
 	minUnopenedBytes = 8 << 20
-	chunkBytes       = 8 << 10
+	// stallTime is the time by which a frame may fall behind minStreamRate
+	// while others wait for its room.
+	stallTime = time.Second
 )
-
-type chunk [chunkBytes]byte
-
-var chunks = sync.Pool{New: func() any { return new(chunk) }}
 
 // unopened is the budget for the frames that are not opened yet.
 type unopened struct {
 	most int
 	shed *atomic.Uint64
 
-	mu     sync.Mutex
-	total  int // bytes
-	frames map[*unopenedFrame]struct{}
-	byHost map[netaddr.Network]int // bytes
+	mu      sync.Mutex
+	total   int // bytes
+	claims  map[*claim]struct{}
+	byHost  map[netaddr.Network]int // bytes
+	waiting []*claim                // the oldest first
 }
 
-// unopenedFrame is a frame on its way from a stream to the Envelope. One
-// goroutine uses it.
-type unopenedFrame struct {
-	all       *unopened
+// claim is the use of the budget by the frame that a stream is reading.
+type claim struct {
 	host      netaddr.Network
-	interrupt func() // ends the reading
-	began     time.Time
-	size      int
-	chunks    []*chunk
+	unknown   bool            // the host has no member
+	interrupt func()          // ends the reading
+	replaced  <-chan struct{} // closed when the stream has given way; may be nil
 
-	// Guarded by all.mu.
-	bytes    int // size of the chunks
-	complete bool
-	replaced bool
+	// Guarded by unopened.mu.
+	paid, unpaid int           // bytes
+	stallsAt     time.Time     // unless more bytes arrive
+	turn         chan struct{} // while it waits; closed when that ends
+	complete     bool
+	evicted      bool
 }
 
 func newUnopened(maxFrameBytes int, shed *atomic.Uint64) *unopened {
 	return &unopened{
-		most: max(maxFrameBytes+maxFrameBytes/4+chunkBytes, minUnopenedBytes), shed: shed,
-		frames: make(map[*unopenedFrame]struct{}), byHost: make(map[netaddr.Network]int),
+		most: max(maxFrameBytes+maxFrameBytes/4, minUnopenedBytes), shed: shed,
+		claims: make(map[*claim]struct{}), byHost: make(map[netaddr.Network]int),
 	}
 }
 
-// read reads a frame of up to limit bytes from a peer with the given address.
-// It calls interrupt to end a read of r. The frame has to be freed when it is
-// opened. Memory grows with the bytes that arrive, never with the length that
-// the frame claims.
-func (u *unopened) read(r io.Reader, addr string, interrupt func(), limit int) (*unopenedFrame, error) {
-	size, err := readFrameHead(r, limit)
-	if err != nil {
-		return nil, err
-	}
-	f := &unopenedFrame{all: u, host: netaddr.NetworkOf(addr), interrupt: interrupt, began: time.Now(), size: size}
-	if err = f.fill(r); err != nil {
-		f.free()
-		return nil, err
-	}
-	return f, nil
-}
-
-// fill reads the body of the frame.
-func (f *unopenedFrame) fill(r io.Reader) error {
-	for read := 0; read < f.size; {
-		at := read % chunkBytes
-		if read == len(f.chunks)*chunkBytes { // a Read may return nothing
-			if !f.reserve() {
-				return cause.ErrCrowded
-			}
-			f.chunks = append(f.chunks, chunks.Get().(*chunk))
-		}
-		n, err := r.Read(f.chunks[len(f.chunks)-1][at:min(chunkBytes, at+f.size-read)])
-		read += n
-		switch {
-		case read == f.size:
-		case f.wasReplaced():
-			return cause.ErrCrowded
-		case errors.Is(err, io.EOF):
-			return io.ErrUnexpectedEOF
-		case err != nil:
-			return err
-		}
-	}
-	f.all.mu.Lock()
-	defer f.all.mu.Unlock()
-	f.complete = true
-	return nil
-}
-
-// first returns the first bytes of the frame. They are valid until it is freed.
-func (f *unopenedFrame) first() []byte {
-	if f.size == 0 {
-		return nil
-	}
-	return f.chunks[0][:min(f.size, chunkBytes)]
-}
-
-// packet returns the whole frame in one piece, which replaces the chunks. It is
-// called once.
-func (f *unopenedFrame) packet() []byte {
-	p := make([]byte, 0, f.size)
-	for _, c := range f.chunks {
-		p = append(p, c[:min(f.size-len(p), chunkBytes)]...)
-		chunks.Put(c)
-	}
-	f.chunks = nil
-	return p
-}
-
-// reserve charges a chunk, and returns false if this frame has to give way.
-func (f *unopenedFrame) reserve() bool {
-	u := f.all
+// begin begins a claim for a number of bytes. It has to be freed.
+func (u *unopened) begin(c *claim, bytes int) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
-	if f.replaced {
-		return false
-	}
-	u.frames[f] = struct{}{}
-	f.charge(chunkBytes)
-	for u.total > u.most {
-		v := u.slowest()
-		if v == nil {
-			v = f
-		}
-		u.shed.Add(1)
-		v.replaced = true
-		v.discharge()
-		if v == f {
-			return false
-		}
-		v.interrupt()
-	}
-	return true
+	c.unpaid, c.complete = bytes, false
+	c.stallsAt = time.Now().Add(stallTime)
+	u.claims[c] = struct{}{}
 }
 
-// slowest returns the frame to give way: of the host with the most bytes, the
-// frame that is closest to the end of its time. Complete frames are opened
-// soon.
-func (u *unopened) slowest() (v *unopenedFrame) {
-	for f := range u.frames {
-		switch {
-		case f.complete:
-		case v == nil, u.byHost[f.host] > u.byHost[v.host],
-			u.byHost[f.host] == u.byHost[v.host] && f.deadline().Before(v.deadline()):
-			v = f
+// pay waits until c has paid for its next bytes.
+func (u *unopened) pay(ctx context.Context, c *claim, bytes int) error {
+	for {
+		turn, err := u.tryPay(c, bytes)
+		if turn == nil {
+			return err
+		}
+		select {
+		case <-turn:
+		case <-time.After(stallTime):
+		case <-c.replaced:
+			return cause.ErrCrowded
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+	}
+}
+
+// tryPay pays, or returns the channel to wait for.
+func (u *unopened) tryPay(c *claim, bytes int) (turn <-chan struct{}, err error) {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	if c.evicted {
+		return nil, cause.ErrCrowded
+	}
+	if c.turn == nil && u.fits(c) {
+		u.charge(c, min(bytes, c.unpaid))
+		return nil, nil
+	}
+	if c.turn == nil {
+		c.turn = make(chan struct{})
+		u.waiting = append(u.waiting, c)
+	}
+	for !u.fits(c) {
+		v := u.victim(c)
+		if v == nil {
+			break
+		}
+		u.shed.Add(1)
+		v.evicted = true
+		u.remove(v)
+		v.interrupt()
+	}
+	u.grant(c)
+	u.grantAll()
+	return c.turn, nil
+}
+
+func (u *unopened) fits(c *claim) bool { return u.total+c.unpaid <= u.most }
+
+// victim returns the claim that has to give way to c, or nil. Of several, it is
+// one of the host with the most bytes.
+func (u *unopened) victim(c *claim) (v *claim) {
+	now, wanted := time.Now(), u.byHost[c.host]+c.unpaid
+	for o := range u.claims {
+		stalled := o.turn == nil && !now.Before(o.stallsAt)
+		greedy := o.unknown && u.byHost[o.host] > wanted
+		if o.paid == 0 || o.complete || !stalled && !greedy {
+			continue
+		}
+		if v == nil || u.byHost[o.host] > u.byHost[v.host] {
+			v = o
 		}
 	}
 	return v
 }
 
-func (f *unopenedFrame) deadline() time.Time {
-	return f.began.Add(time.Duration(f.bytes) * time.Second / minStreamRate)
-}
-
-// free ends the use of the budget.
-func (f *unopenedFrame) free() {
-	for _, c := range f.chunks {
-		chunks.Put(c)
-	}
-	f.chunks = nil
-	f.all.mu.Lock()
-	defer f.all.mu.Unlock()
-	f.discharge()
-}
-
-func (f *unopenedFrame) wasReplaced() bool {
-	f.all.mu.Lock()
-	defer f.all.mu.Unlock()
-	return f.replaced
-}
-
-func (f *unopenedFrame) discharge() {
-	if _, ok := f.all.frames[f]; ok {
-		f.charge(-f.bytes)
-		delete(f.all.frames, f)
+// grant gives a claim that waits all that it needs, if that fits.
+func (u *unopened) grant(c *claim) {
+	if c.turn != nil && u.fits(c) {
+		u.charge(c, c.unpaid)
+		c.stallsAt = time.Now().Add(stallTime)
+		c.endWait()
 	}
 }
 
-func (f *unopenedFrame) charge(bytes int) {
-	if _, ok := f.all.frames[f]; !ok {
-		return
+func (u *unopened) grantAll() {
+	for _, c := range u.waiting {
+		u.grant(c)
 	}
-	f.bytes += bytes
-	f.all.total += bytes
-	if f.all.byHost[f.host] += bytes; f.all.byHost[f.host] == 0 {
-		delete(f.all.byHost, f.host)
+	u.waiting = slices.DeleteFunc(u.waiting, func(c *claim) bool { return c.turn == nil })
+}
+
+func (c *claim) endWait() {
+	if c.turn != nil {
+		close(c.turn)
+		c.turn = nil
 	}
 }
 
-// readFrameHead returns the length of the next frame.
-func readFrameHead(r io.Reader, limit int) (int, error) {
-	var head [frameHeadBytes]byte
-	if _, err := io.ReadFull(r, head[:]); err != nil {
-		return 0, err
+// arrived notes bytes that have arrived, and whether they were the last. It
+// returns false if c has had to give way.
+func (u *unopened) arrived(c *claim, bytes int, last bool) bool {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	lead := max(time.Until(c.stallsAt), 0) + timeFor(bytes, minStreamRate)
+	c.stallsAt = time.Now().Add(min(lead, stallTime))
+	c.complete = last
+	return !c.evicted
+}
+
+// free ends a claim.
+func (u *unopened) free(c *claim) {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	u.remove(c)
+	u.grantAll()
+}
+
+func (u *unopened) remove(c *claim) {
+	u.charge(c, -c.paid)
+	delete(u.claims, c)
+	c.endWait()
+}
+
+func (u *unopened) charge(c *claim, bytes int) {
+	c.paid += bytes
+	c.unpaid -= bytes
+	u.total += bytes
+	if u.byHost[c.host] += bytes; u.byHost[c.host] == 0 {
+		delete(u.byHost, c.host)
 	}
-	size := int64(binary.BigEndian.Uint32(head[:]))
-	if size > int64(limit) {
-		return 0, fmt.Errorf("%w: %d bytes, the maximum is %d", cause.ErrFrameSize, size, limit)
-	}
-	return int(size), nil
 }

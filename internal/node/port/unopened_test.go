@@ -2,14 +2,15 @@ package port
 
 import (
 	"bytes"
+	"context"
 	"encoding/binary"
 	"errors"
 	"io"
-	"sync"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
 
+	"github.com/swim-go/swim/internal/net/netaddr"
 	"github.com/swim-go/swim/internal/node/cause"
 	"github.com/swim-go/swim/internal/test/testenv"
 )
@@ -18,18 +19,19 @@ import (
 type sender struct {
 	*io.PipeWriter
 	result chan error
-	frame  *unopenedFrame
+	frame  *frameReader
 }
 
 // arrive begins to read a frame of the given length.
 func (u *unopened) arrive(addr string, length int) *sender {
 	r, w := io.Pipe()
 	s := &sender{PipeWriter: w, result: make(chan error, 1)}
-	var once sync.Once
+	s.frame = &frameReader{stream: r, limit: u.most, budget: u}
+	s.frame.claim = claim{host: netaddr.NetworkOf(addr), unknown: true, interrupt: func() { _ = r.Close() }}
 	go func() {
-		f, err := u.read(r, addr, func() { once.Do(func() { _ = r.Close() }) }, u.most)
-		if s.frame = f; err != nil {
-			once.Do(func() { _ = r.Close() })
+		err := s.frame.read(context.Background())
+		if err != nil {
+			_ = r.Close()
 		}
 		s.result <- err
 	}()
@@ -59,7 +61,7 @@ func TestUnopenedFramesShareABudget(t *testing.T) {
 		if _, err := honest.Write(make([]byte, mega/2)); err != nil || <-honest.result != nil {
 			t.Fatalf("the honest one: %v", err)
 		}
-		if len(honest.frame.packet()) != mega || shed.Load() < 10 {
+		if len(honest.frame.appendTo(nil)) != mega || shed.Load() < 10 {
 			t.Errorf("%d bytes, %d gave way", honest.frame.size, shed.Load())
 		}
 		gone := 0
@@ -74,7 +76,7 @@ func TestUnopenedFramesShareABudget(t *testing.T) {
 		}
 		honest.frame.free()
 		honest.frame.free() // does nothing
-		if u.total != 0 || len(u.frames)+len(u.byHost) != 0 {
+		if u.total != 0 || len(u.claims)+len(u.byHost) != 0 {
 			t.Errorf("%d bytes are left, %v", u.total, u.byHost)
 		}
 	})
@@ -89,7 +91,7 @@ func TestLargestFrameFitsIntoTheBudget(t *testing.T) {
 		if _, err := s.Write(make([]byte, size)); err != nil {
 			t.Errorf("%d bytes: %v", size, err)
 		}
-		if err := <-s.result; err != nil || u.total < size || u.total > size+chunkBytes {
+		if err := <-s.result; err != nil || u.total != size-chunkBytes {
 			t.Errorf("%d bytes: %v, and %d are charged", size, err, u.total)
 		}
 	}
@@ -113,12 +115,11 @@ func TestEmptyReadsLeaveNoGapInAFrame(t *testing.T) {
 	want := bytes.Repeat([]byte("new"), chunkBytes)
 	frame := append(beginFrame(len(want)), want...)
 	endFrame(frame)
-	f, err := newUnopened(len(want), new(atomic.Uint64)).read(&stutterer{Reader: bytes.NewReader(frame)}, "a", nil, len(want))
+	got, err := readFrame(&stutterer{Reader: bytes.NewReader(frame)}, len(want))
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer f.free()
-	if got := f.packet(); !bytes.Equal(got, want) {
+	if !bytes.Equal(got, want) {
 		t.Errorf("the frame begins with %.12q", got)
 	}
 }

@@ -71,14 +71,14 @@ func (p *Port) askGreeting(ctx context.Context, conn *conn, a watch.Action, self
 	if a.Kind == watch.Greet {
 		*protocol.WatchPurpose(request) = protocol.GreetingOnly
 	}
-	message, err := p.encodeFrame(ctx, request)
+	message, err := p.encodeFrame(ctx, nil, request)
 	if err == nil {
 		err = p.writeFrame(conn, message)
 	}
 	if err != nil {
 		return 0, "", err
 	}
-	frame, err := p.readFrame(conn)
+	frame, err := p.readFrame(ctx, conn)
 	if err != nil {
 		return 0, "", err
 	}

@@ -19,9 +19,11 @@ import (
 // stops reading its stream.
 
 const (
-	// MaxKept is the number of streams for messages in each direction, unless
+	// maxKept is the number of streams for messages in each direction, unless
 	// Config.SharesStreams is set.
-	MaxKept = 1024
+	maxKept = 1024
+	// keptPerReserve is the limit of incoming streams, divided by their reserve.
+	keptPerReserve = 4
 	// filesPerKept is the limit of open files of the process, divided by the most
 	// that the kept streams of one direction may take.
 	filesPerKept = 4
@@ -30,7 +32,8 @@ const (
 )
 
 // keep moves s to the kept streams, in place of an idle one if there is no room.
-// If none is idle it returns false, and the next one that gets idle ends.
+// If none is idle, it uses the reserve until one is; so senders take turns. It
+// returns false if that is full too.
 func (s *peerStream) keep() bool {
 	t := s.all
 	t.mu.Lock()
@@ -38,7 +41,7 @@ func (s *peerStream) keep() bool {
 	if _, ok := t.kept[s]; ok {
 		return true
 	}
-	if t.full = !t.roomToKeep(); t.full {
+	if !t.roomToKeep() {
 		return false
 	}
 	t.remove(s)
@@ -61,7 +64,7 @@ func (t *peerStreams) roomToKeep() bool {
 			return true
 		}
 	}
-	return false
+	return len(t.kept) < t.mostKept+t.mostKept/keptPerReserve
 }
 
 // setIdle notes whether a kept stream waits for its next message. It returns
@@ -70,8 +73,7 @@ func (s *peerStream) setIdle(idle bool) bool {
 	t := s.all
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if idle && t.full {
-		t.full = false
+	if idle && len(t.kept) > t.mostKept {
 		delete(t.kept, s)
 	}
 	s.idle = idle
@@ -116,8 +118,11 @@ func (p *Port) serveMessages(ctx context.Context, s *peerStream, from step.Path,
 	frame.stream = bufio.NewReaderSize(s.conn, readAheadBytes)
 	for kept, life := time.Now(), s.life(); time.Since(kept) < life; {
 		limit.Reset(p.cfg.StreamTimeout)
-		if !p.slowDown(ctx, from.Addr) || !s.setIdle(true) {
+		if !p.slowDown(ctx, from.Addr) {
 			break
+		}
+		if !s.setIdle(true) {
+			return cause.ErrCrowded // so that its sender lets others go first
 		}
 		err := frame.readHead()
 		if !s.setIdle(false) || time.Since(kept) >= life || err != nil && !errors.Is(err, cause.ErrFrameSize) {

@@ -1,12 +1,14 @@
 package port
 
 import (
+	"slices"
 	"sync/atomic"
 	"time"
 
 	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/node/cause"
 	"github.com/swim-go/swim/internal/protocol"
+	"github.com/swim-go/swim/wire"
 )
 
 // outbox sends packets. The goroutine that holds the lock sends most of them
@@ -22,6 +24,7 @@ type outbox struct {
 	slowUntil time.Duration  // a packet took long, so the writer sends all until then
 	packet    []byte         // the memory of the last sealed packet
 	waiting   chan *outbound // for the writer; nil while there is none
+	urgent    chan *outbound // the packets that it sends first; see isUrgent
 	used      time.Duration  // when the writer last got a packet
 }
 
@@ -34,6 +37,9 @@ const (
 	// outboxForBroadcasts is the same for broadcasts, which may come faster
 	// than a network takes them.
 	outboxForBroadcasts = outboxPackets / 2
+	// urgentPackets is the number of probes that can wait beside the others, and
+	// the number of others from which on they do.
+	urgentPackets = 64
 	// slowPacket is the time to send a packet that shows that the network is
 	// slow. Then the writer sends all packets for the time slowTime.
 	slowPacket = 5 * time.Millisecond
@@ -76,8 +82,21 @@ func (p *Port) Send(packet *step.Packet, direct, unknown bool) error {
 		return p.drop(out, &p.Counters.ResponsesFull)
 	case protocol.IsBroadcast(out.kind) && len(o.waiting) >= outboxForBroadcasts:
 		return p.drop(out, &p.Counters.OutboxFull)
+	case len(o.waiting) >= urgentPackets && len(o.urgent) < urgentPackets && !unknown && isUrgent(packet.Msg):
+		o.urgent <- out
+		return nil
 	}
 	return p.sendLater(out, now)
+}
+
+// isUrgent reports whether a packet is part of a probe, and may overtake others.
+// A departure may not: the payloads behind it would be refused.
+func isUrgent(m *wire.Message) bool {
+	switch m.Kind {
+	case protocol.Ping, protocol.PingReq, protocol.Ack, protocol.Nack:
+		return !slices.ContainsFunc(m.Updates, func(u wire.Update) bool { return u.State == wire.Left && u.Name == m.Sender.Name })
+	}
+	return false
 }
 
 func (p *Port) sendNow(out *outbound, began time.Duration) error {
@@ -94,8 +113,9 @@ func (p *Port) sendLater(out *outbound, now time.Duration) error {
 	o := &p.outbox
 	if o.waiting == nil {
 		waiting := make(chan *outbound, outboxPackets)
-		o.waiting = waiting
-		p.Run(func() { p.writePackets(waiting) })
+		urgent := make(chan *outbound, urgentPackets)
+		o.waiting, o.urgent = waiting, urgent
+		p.Run(func() { p.writePackets(urgent, waiting) })
 	}
 	o.used = now
 	select {
@@ -124,32 +144,37 @@ func (p *Port) Blocked(limit time.Duration) bool {
 func (p *Port) endWriter() {
 	if o := &p.outbox; o.waiting != nil && len(o.waiting) == 0 && p.Elapsed()-o.used > writerIdle {
 		close(o.waiting)
-		o.waiting = nil
+		o.waiting, o.urgent = nil, nil
 	}
 }
 
 // writePackets is the writer: it seals packets and sends them, so that the loop
 // does not have to wait for that.
-func (p *Port) writePackets(waiting <-chan *outbound) {
+func (p *Port) writePackets(urgent, waiting <-chan *outbound) {
 	var packet []byte
-	for {
-		select {
-		case <-p.Closing:
-			return
-		case out, ok := <-waiting:
-			if !ok {
-				return
-			}
-			p.writing.Store(int64(p.Elapsed()) | 1)
-			var err error
-			packet, err = p.write(packet[:0], out)
-			p.writing.Store(0)
-			if err != nil && protocol.AwaitsResponse(out.kind, out.seq) {
-				p.handler.Failed(Failure{Seq: out.seq, Kind: out.kind, Err: err})
-			}
-			p.outbounds.Put(out)
+	for out := p.nextPacket(urgent, waiting); out != nil; out = p.nextPacket(urgent, waiting) {
+		p.writing.Store(int64(p.Elapsed()) | 1)
+		var err error
+		packet, err = p.write(packet[:0], out)
+		p.writing.Store(0)
+		if err != nil && protocol.AwaitsResponse(out.kind, out.seq) {
+			p.handler.Failed(Failure{Seq: out.seq, Kind: out.kind, Err: err})
 		}
+		p.outbounds.Put(out)
 	}
+}
+
+// nextPacket waits for a packet, and returns nil if the writer has to end.
+func (p *Port) nextPacket(urgent, waiting <-chan *outbound) (out *outbound) {
+	if len(urgent) > 0 {
+		waiting = nil
+	}
+	select {
+	case out = <-urgent:
+	case out = <-waiting:
+	case <-p.Closing:
+	}
+	return out
 }
 
 // write seals a packet in buf, sends it, and returns the buffer.

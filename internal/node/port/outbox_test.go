@@ -10,16 +10,22 @@ import (
 	"github.com/swim-go/swim/wire"
 )
 
-func TestBroadcastsLeaveRoomForProbes(t *testing.T) {
-	p := &Port{Env: &support.Env{Counters: new(support.Counters)}, cfg: Config{Codec: codec.Msgpack{}, MessageBytes: 1400}}
-	p.outbox.waiting = make(chan *outbound, outboxPackets) // without a writer
-	send := func(kind uint8) error {
-		return p.Send(&step.Packet{To: "b", Msg: &wire.Message{Kind: kind}}, false, false)
-	}
-	for range outboxPackets {
-		_ = send(protocol.Broadcast)
-	}
-	if err := send(protocol.Ack); err != nil || p.Counters.OutboxFull.Load() != outboxPackets-outboxForBroadcasts {
-		t.Errorf("an ack: %v; %d packets were dropped", err, p.Counters.OutboxFull.Load())
+func TestProbesOvertakePayloads(t *testing.T) {
+	for kind, room := range map[uint8]uint64{protocol.Broadcast: outboxForBroadcasts, protocol.User: outboxPackets} {
+		p := &Port{Env: &support.Env{Counters: new(support.Counters)}, cfg: Config{Codec: codec.Msgpack{}, MessageBytes: 1400}}
+		o := &p.outbox
+		o.waiting, o.urgent = make(chan *outbound, outboxPackets), make(chan *outbound, urgentPackets) // without a writer
+		send := func(kind uint8) error {
+			return p.Send(&step.Packet{To: "b", Msg: &wire.Message{Kind: kind}}, false, false)
+		}
+		for range 2 * outboxPackets {
+			_ = send(kind)
+		}
+		if err := send(protocol.Ack); err != nil || p.Counters.OutboxFull.Load() != 2*outboxPackets-room {
+			t.Errorf("an ack: %v; %d packets were dropped", err, p.Counters.OutboxFull.Load())
+		}
+		if next := p.nextPacket(o.urgent, o.waiting); next.kind != protocol.Ack {
+			t.Errorf("a %s is sent before the ack", protocol.KindName(next.kind))
+		}
 	}
 }

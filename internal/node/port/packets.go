@@ -90,22 +90,21 @@ func (p *Port) readPackets() {
 	}
 }
 
-// accept decodes a packet, unless its source exceeds its rate. The rate is
-// checked first, so that a flood costs next to nothing. But if members seal
-// their packets, it is checked after opening: otherwise packets with the forged
-// address of a member could use up its rate.
+// accept decodes a packet, unless its source exceeds its rate. That of an unknown
+// source is checked first, so that a flood costs next to nothing. That of a
+// member is checked last: it depends on the kind of the message, and packets
+// with a forged address must not use it up.
 func (p *Port) accept(in *Inbound, packet []byte) bool {
 	now, from, payer := p.Elapsed(), in.From.Addr, p.sources.Account(in.From.Addr)
-	known := payer.Member
-	in.Unknown = !known
-	sealed := known && !p.layers.AnyPort && p.layers.Envelope.Sealed()
-	if !sealed && !p.rates.allowPacket(now, payer) {
+	in.Unknown = !payer.Member
+	if in.Unknown && !p.rates.unknown.AllowHost(now, payer.Source) {
 		return false
 	}
 	if p.decode(in, packet, from, p.cfg.MessageBytes) != nil {
 		return false
 	}
-	if sealed && !p.rates.allowPacket(now, payer) {
+	if payer.Member && !p.rates.allowMember(now, payer, in.Msg.Kind) {
+		p.warnOfRate(now, from)
 		return false
 	}
 	if p.layers.Guest != nil && in.Msg.Kind == protocol.Ack && len(in.Msg.Payload) == 0 {

@@ -160,7 +160,7 @@ const streamShare = 4
 // New returns a port that does nothing until Start.
 func New(cfg Config, l *Layers, h Handler, sources *directory.Sources, e *support.Env) *Port {
 	share := max(cfg.Streams/streamShare, 1)
-	keptOut := max(min(MaxKept, maxFiles()/filesPerKept), share)
+	keptOut := max(min(maxKept, maxFiles()/filesPerKept), share)
 	keptIn, room := keptOut, arrivingPerSlot*cfg.Streams+keptOut
 	if cfg.SharesStreams {
 		room = arrivingPerSlot * cfg.Streams

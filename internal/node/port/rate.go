@@ -1,12 +1,14 @@
 package port
 
 import (
+	"strings"
 	"time"
 
 	"github.com/swim-go/swim/internal/net/netaddr"
 	"github.com/swim-go/swim/internal/node/directory"
 	"github.com/swim-go/swim/internal/node/ratelimit"
 	"github.com/swim-go/swim/internal/node/support"
+	"github.com/swim-go/swim/internal/protocol"
 )
 
 // Rates are the rates of swim.Limits. A negative rate is no limit.
@@ -33,8 +35,9 @@ type rateLimits struct {
 	news                       *ratelimit.Limiter // updates for Config.Admit, of all members
 	// messages of each host over streams. Faster messages are not dropped: the
 	// host has to wait.
-	messages *ratelimit.Limiter
-	released time.Duration // when release last looked
+	messages   *ratelimit.Limiter
+	released   time.Duration // when release last looked
+	quietUntil time.Duration // see warnOfRate
 }
 
 // newRateLimits derives all limits from three rates. Each has a burst, the
@@ -92,13 +95,38 @@ func (r *rateLimits) release(now time.Duration) {
 	}
 }
 
-// allowPacket reports whether a packet is within the rate of its source.
-func (r *rateLimits) allowPacket(now time.Duration, a directory.Account) bool {
-	if a.Member {
-		// Not AllowHost: the members in one IPv6 network share its /64.
-		return r.members.Allow(now, a.Source)
+// The packets of a member have three accounts, each with the whole rate. So
+// payloads cannot use up the rate of probes, nor messages that of broadcasts.
+const (
+	protocolAccount = iota
+	messageAccount
+	broadcastAccount
+)
+
+// allowMember reports whether a packet of a member is within its rate.
+func (r *rateLimits) allowMember(now time.Duration, a directory.Account, kind uint8) bool {
+	account := protocolAccount
+	switch {
+	case kind == protocol.User, kind == protocol.Receipt:
+		account = messageAccount
+	case protocol.IsBroadcast(kind):
+		account = broadcastAccount
 	}
-	return r.unknown.AllowHost(now, a.Source)
+	// Not AllowHost: the members in one IPv6 network share its /64.
+	return r.members.AllowAccount(now, a.Source, account)
+}
+
+// rateWarningPause is the time between two warnings of Limits.MemberRate.
+const rateWarningPause = time.Minute
+
+// warnOfRate logs that a member's packets are dropped. Only the reader calls it.
+func (p *Port) warnOfRate(now time.Duration, from string) {
+	if now < p.rates.quietUntil {
+		return
+	}
+	p.rates.quietUntil = now + rateWarningPause
+	p.Log.Warn("dropping packets of a member that exceeds its rate", "from", strings.Clone(from), "rate", p.cfg.Rates.Member,
+		"remedy", "raise Limits.MemberRate on this node, or send fewer packets")
 }
 
 // allowStream reports whether a stream is within the rate of its host. Hosts of

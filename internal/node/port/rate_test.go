@@ -6,6 +6,7 @@ import (
 
 	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/node/directory"
+	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/transport"
 	"github.com/swim-go/swim/wire"
 )
@@ -33,7 +34,7 @@ func TestSourcesOverConnectionsAreHosts(t *testing.T) {
 func TestMembersOfOneNetworkAreLimitedApart(t *testing.T) {
 	g := newRateLimits(Rates{Member: 1, Source: 1, Stream: 1})
 	k := sourcesOf(true, "[fd00::1]:7946", "[fd00::2]:7946")
-	allow := func(from string) bool { return g.allowPacket(time.Second, k.Account(from)) }
+	allow := func(from string) bool { return g.allowMember(time.Second, k.Account(from), protocol.Ping) }
 	for range 2 { // the burst
 		if !allow("[fd00::1]:40000") {
 			t.Fatal("first")

@@ -150,6 +150,13 @@ func (s *sendQueues) oldestBytes(q *sendQueue) int {
 	return len(q.messages[0].msg.Payload)
 }
 
+// list returns the messages of a queue.
+func (s *sendQueues) list(q *sendQueue) []queuedMessage {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return slices.Clone(q.messages)
+}
+
 // empty removes all messages from a queue without a stream, and returns them.
 func (s *sendQueues) empty(q *sendQueue) []queuedMessage {
 	s.mu.Lock()

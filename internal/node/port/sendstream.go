@@ -44,8 +44,8 @@ const (
 	// sendDialTime is the maximum time to open a stream. It leaves time for
 	// two retransmissions of TCP.
 	sendDialTime = 4 * time.Second
-	// maxBusyPause is the last pause before another stream to a member that has
-	// no room for one. After that, the messages go back to the Machine.
+	// maxBusyPause is the longest pause before another stream to a member that has
+	// no room for one.
 	maxBusyPause = 160 * time.Millisecond
 )
 
@@ -70,29 +70,33 @@ func (p *Port) Carries(to string, seq uint32) bool { return p.sends.moves(to, se
 
 // carry opens streams for a queue until it is empty.
 func (p *Port) carry(q *sendQueue) {
-	var busy backoff
+	pause := minPause
 	for p.Context.Err() == nil && !p.sends.retire(q) {
 		worked, err := p.sendOver(q)
 		if worked {
-			busy.reset()
+			pause = minPause
 		}
 		switch {
 		case err == nil, err == errGaveWay:
 		case worked && err != errStuck && cause.Of(err) == nil: // the member has closed it
-		case cause.IsBusy(err) && busy.pause < maxBusyPause:
-			busy.wait(p.Closing)
+		case cause.IsBusy(err):
+			if pause == maxBusyPause { // a packet may pass, and the caller has to learn why
+				p.failMessages(q, p.sends.list(q), err)
+			}
+			support.Sleep(support.Between(p.Random, pause/2, pause), p.Closing)
+			pause = min(2*pause, maxBusyPause)
 		default:
-			p.failMessages(q, err)
+			p.failMessages(q, p.sends.empty(q), err)
 		}
 	}
 }
 
-// failMessages gives the messages of a queue back to the Machine.
-func (p *Port) failMessages(q *sendQueue, err error) {
+// failMessages tells the Machine that the stream of some messages has failed.
+func (p *Port) failMessages(q *sendQueue, messages []queuedMessage, err error) {
 	if p.Log.Debugs() {
 		p.Log.Debug("sending messages over a stream failed", "to", q.to, "error", err)
 	}
-	for _, m := range p.sends.empty(q) {
+	for _, m := range messages {
 		p.handler.Failed(Failure{Seq: m.msg.Seq, Kind: protocol.User, Stream: true, Err: err})
 	}
 }

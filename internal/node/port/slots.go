@@ -69,7 +69,6 @@ type peerStreams struct {
 	inSlots int // the number of taken slots
 	byHost  map[netaddr.Network]int
 	kept    map[*peerStream]struct{} // not in open; see keep
-	full    bool                     // a stream could not be kept
 }
 
 // peerStream is a stream of a peer. One goroutine uses it.

@@ -123,12 +123,13 @@ func (u *unopened) tryPay(c *claim, bytes int) (turn <-chan struct{}, err error)
 func (u *unopened) fits(c *claim) bool { return u.total+c.unpaid <= u.most }
 
 // victim returns the claim that has to give way to c, or nil. Of several, it is
-// one of the host with the most bytes.
+// one of the host with the most bytes. None gives way to a host that holds more
+// in other frames.
 func (u *unopened) victim(c *claim) (v *claim) {
-	now, wanted := time.Now(), u.byHost[c.host]+c.unpaid
+	now, own := time.Now(), u.byHost[c.host]
 	for o := range u.claims {
-		stalled := o.turn == nil && !now.Before(o.stallsAt)
-		greedy := o.unknown && u.byHost[o.host] > wanted
+		stalled := o.turn == nil && !now.Before(o.stallsAt) && u.byHost[o.host] >= own-c.paid
+		greedy := o.unknown && u.byHost[o.host] > own+c.unpaid
 		if o.paid == 0 || o.complete || !stalled && !greedy {
 			continue
 		}

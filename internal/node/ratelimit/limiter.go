@@ -111,12 +111,19 @@ func New(l Limits) *Limiter {
 // now is the caller's clock and not negative. It may go back a little between
 // calls, because several goroutines read the clock.
 func (l *Limiter) Allow(now time.Duration, source string) bool {
+	return l.AllowAccount(now, source, 0)
+}
+
+// AllowAccount is like Allow, for one of a few accounts of a source. Each has the
+// whole rate.
+func (l *Limiter) AllowAccount(now time.Duration, source string, account int) bool {
+	const eachRow = 0x0001_0001_0001_0001 // so the accounts of a source share no cell
 	if l == nil {
 		return true
 	}
 	var key uint64
 	if l.sources {
-		key = maphash.String(l.seed, source)
+		key = maphash.String(l.seed, source) ^ uint64(account)*eachRow
 	}
 	return l.allow(int64(now), key)
 }

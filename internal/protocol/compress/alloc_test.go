@@ -2,12 +2,16 @@
 
 package compress_test
 
-import "testing"
+import (
+	"math/rand/v2"
+	"testing"
+)
 
 // The race detector empties pools at random, so this is not true with it.
 func TestNoAllocations(t *testing.T) {
 	for name, plain := range map[string][]byte{
 		"ping": ping, "packet": text(1400), "page": table(100), "large table": table(1000), "broken": text(100),
+		"long noise": noise(rand.New(rand.NewPCG(1, 4)), 1<<20),
 	} {
 		sent := pack(plain)
 		message := make([]byte, len(plain))

@@ -53,6 +53,8 @@ func BenchmarkCompressor(b *testing.B) {
 		{"packet-1400", packet(1400)},
 		{"sync-1000", encode(&wire.Message{Kind: protocol.Sync, Seq: 7, Sender: alice, Updates: rows(1000)})},
 		{"sync-10000", encode(&wire.Message{Kind: protocol.Sync, Seq: 7, Sender: alice, Updates: rows(10000)})},
+		{"noise-4000", noise(rand.New(rand.NewPCG(1, 4)), 4000)},
+		{"noise-1000000", noise(rand.New(rand.NewPCG(1, 4)), 1_000_000)},
 	} {
 		sent, message := pack(l.plain), make([]byte, len(l.plain))
 		b.Run(l.name+"/compress", func(b *testing.B) {

@@ -154,6 +154,20 @@ func TestMinimumSaving(t *testing.T) {
 	}
 }
 
+// TestNoiseThatRepeats has messages that look random in a sample, or to one of
+// the two forms.
+func TestNoiseThatRepeats(t *testing.T) {
+	rng := rand.New(rand.NewPCG(1, 8))
+	for _, c := range []struct{ bytes, times int }{{4000, 2}, {32_000, 2}, {100_000, 10}, {200_000, 5}} {
+		for more := range 4 {
+			plain := append([]byte("x"), bytes.Repeat(noise(rng, c.bytes+more), c.times)...)
+			if checkSent(t, plain, pack(plain)) == 0 {
+				t.Errorf("%d times the same %d bytes are not compressed", c.times, c.bytes+more)
+			}
+		}
+	}
+}
+
 // TestFallsBackToS2: zstd compresses some tables to less than MaxRatio allows,
 // and S2 does not.
 func TestFallsBackToS2(t *testing.T) {

@@ -25,20 +25,26 @@ const (
 	// rows of a table resemble each other, so a larger window found no more
 	// and took more memory.
 	windowBytes = 256 << 10
-	// keptScratchBytes is the maximum size of buffers that are kept for
-	// reuse.
-	keptScratchBytes = 256 << 10
+	// longBytes is the minimum length of messages that use longScratches.
+	longBytes = 256 << 10
 )
 
 // Compress returns the compressed form of an encoded message, or the message
 // itself if compression saves less than a tenth. The result uses the memory of
 // message. Compress does not allocate in the steady state.
+//
+// Both forms pass over random data at gigabytes a second, and each finds
+// repetitions in it that the other form or an estimate misses.
 func (c *Compressor) Compress(message []byte) []byte {
 	if len(message) < minPlainBytes || len(message) > maxPlainBytes {
 		return message
 	}
-	s := scratches.Get().(*scratch)
-	defer s.release()
+	pool := &scratches
+	if len(message) >= longBytes {
+		pool = &longScratches
+	}
+	s := pool.Get().(*scratch)
+	defer pool.Put(s)
 	f := formZstd
 	if len(message) < zstdBytes || !s.zstd(&c.encoders, message) {
 		f = formS2
@@ -59,13 +65,14 @@ func worthwhile(plain, compressed int) bool {
 // scratch is a buffer for a compressed message.
 type scratch struct{ buf []byte }
 
-var scratches = sync.Pool{New: func() any { return new(scratch) }}
+// Long messages have their own pool, which the garbage collector empties when
+// they end. In a common pool, packets would keep the large buffers alive.
+var (
+	scratches     = sync.Pool{New: newScratch}
+	longScratches = sync.Pool{New: newScratch}
+)
 
-func (s *scratch) release() {
-	if cap(s.buf) <= keptScratchBytes {
-		scratches.Put(s)
-	}
-}
+func newScratch() any { return new(scratch) }
 
 func (s *scratch) s2(plain []byte) bool {
 	s.buf = slices.Grow(s.buf[:0], s2.MaxEncodedLen(len(plain)))

@@ -6,8 +6,6 @@ import (
 	"strconv"
 	"sync"
 	"time"
-
-	"github.com/swim-go/swim/transport"
 )
 
 // fabric is an endpoint in memory as a transport of memberlist. Each packet has
@@ -15,7 +13,7 @@ import (
 // allocates 64 KiB for each. P and A are the types Packet and Address of either
 // module.
 type fabric[P ~packet, A ~address] struct {
-	*transport.Memory
+	dialer
 	packets chan *P
 	streams chan net.Conn
 	ended   chan struct{}
@@ -31,9 +29,9 @@ type packet = struct {
 
 type address = struct{ Addr, Name string }
 
-func newFabric[P ~packet, A ~address](m *transport.Memory) *fabric[P, A] {
+func newFabric[P ~packet, A ~address](d dialer) *fabric[P, A] {
 	f := &fabric[P, A]{
-		Memory: m, packets: make(chan *P), streams: make(chan net.Conn),
+		dialer: d, packets: make(chan *P), streams: make(chan net.Conn),
 		ended: make(chan struct{}),
 	}
 	f.running.Go(f.readPackets)

@@ -16,6 +16,9 @@ import (
 type Memberlist struct {
 	Encrypted    bool // by AES-256-GCM
 	Uncompressed bool // by default it compresses packets and streams
+	// Receive, if set, gets the messages to all nodes. Broadcasts do not work
+	// then, since memberlist has one callback for both.
+	Receive func(payload []byte)
 	// Variant describes the fields in words.
 	Variant string
 }
@@ -34,6 +37,7 @@ func (l *Memberlist) Start(ctx context.Context, name string, n *Network, w Watch
 	queue := &memberlist.TransmitLimitedQueue{RetransmitMult: cfg.RetransmitMult}
 	d := newMemberlistNode(w, queue, func(n *memberlist.Node) (string, []byte) { return n.Name, n.Meta })
 	queue.NumNodes = d.members
+	d.receive = l.Receive
 	cfg.Name, cfg.BindAddr, cfg.BindPort = name, n.ip, 0
 	cfg.Delegate, cfg.Events, cfg.LogOutput = d, d, io.Discard
 	cfg.EnableCompression = !l.Uncompressed
@@ -45,7 +49,7 @@ func (l *Memberlist) Start(ctx context.Context, name string, n *Network, w Watch
 		if err != nil {
 			return nil, err
 		}
-		cfg.Transport = newFabric[memberlist.Packet, memberlist.Address](m)
+		cfg.Transport = newFabric[memberlist.Packet, memberlist.Address](dialer{m, n})
 	}
 	list, err := memberlist.Create(cfg)
 	if err != nil {
@@ -81,7 +85,7 @@ func (*OverSwim) Start(ctx context.Context, name string, n *Network, w Watcher) 
 		if err != nil {
 			return nil, err
 		}
-		cfg.Transport = newFabric[overswim.Packet, overswim.Address](m)
+		cfg.Transport = newFabric[overswim.Packet, overswim.Address](dialer{m, n})
 	}
 	list, err := overswim.Create(cfg)
 	if err != nil {

@@ -24,6 +24,7 @@ type memberlistNode[N, B any] struct {
 	}
 	addr     string
 	watch    Watcher
+	receive  func(payload []byte) // may be nil
 	queue    queue[B]
 	describe func(*N) (name string, meta []byte)
 	meta     atomic.Pointer[string]
@@ -109,7 +110,9 @@ func (n *memberlistNode[N, B]) NodeMeta(int) []byte {
 }
 
 func (n *memberlistNode[N, B]) NotifyMsg(payload []byte) {
-	if n.first(payload) {
+	if n.receive != nil {
+		n.receive(payload)
+	} else if n.first(payload) {
 		n.watch(Event{Kind: Heard, Text: string(payload)})
 	}
 }

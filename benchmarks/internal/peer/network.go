@@ -1,7 +1,9 @@
 package peer
 
 import (
+	"context"
 	"fmt"
+	"net"
 	"sync/atomic"
 
 	"github.com/swim-go/swim/transport"
@@ -12,6 +14,7 @@ type Network struct {
 	memory *transport.MemoryNetwork // nil for sockets
 	ip     string                   // of the sockets
 	next   atomic.Uint32
+	dials  atomic.Int64 // of all dialers
 }
 
 // Loopback returns a Network on which each node has a UDP socket and a TCP
@@ -42,4 +45,15 @@ func (n *Network) String() string {
 func (n *Network) listen() (*transport.Memory, error) {
 	i := n.next.Add(1)
 	return n.memory.Listen(fmt.Sprintf("10.%d.%d.%d:7946", i>>16, i>>8&0xff, i&0xff))
+}
+
+// dialer is an endpoint in memory that counts its connections.
+type dialer struct {
+	*transport.Memory
+	network *Network
+}
+
+func (d dialer) DialStream(ctx context.Context, to string) (net.Conn, error) {
+	d.network.dials.Add(1)
+	return d.Memory.DialStream(ctx, to)
 }

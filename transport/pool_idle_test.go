@@ -28,3 +28,17 @@ func TestSessionsAreLookedAtLater(t *testing.T) {
 		}
 	})
 }
+
+func TestIdleSessionHasNoWriter(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n := new(pipes)
+		a, b := n.listen(t, "10.0.0.1:1", TCPConfig{}), n.listen(t, "10.0.0.2:1", TCPConfig{})
+		for range 2 {
+			ask(t, a, b, "hello")
+			synctest.Wait()
+			if a.pool.dialed[netip.MustParseAddrPort(b.Addr())].writing {
+				t.Error("the writer still runs")
+			}
+		}
+	})
+}

@@ -43,7 +43,7 @@ type TCPConfig struct {
 	Dial func(ctx context.Context, network, addr string) (net.Conn, error)
 	// MaxOutgoing is the maximum number of connections for packets that
 	// this side opens. For another one, the one that was idle for longest
-	// is closed. Each takes a file descriptor and two goroutines. An attempt
+	// is closed. Each takes a file descriptor and a goroutine. An attempt
 	// to replace a silent one counts too. Default 1024.
 	MaxOutgoing int
 	// MaxIncoming is the maximum number of connections for packets that

@@ -6,6 +6,8 @@ import (
 	"net/netip"
 	"runtime"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/swim-go/swim/internal/test/testenv"
 )
@@ -111,4 +113,43 @@ func TestLobbyPrefersTheNetworkWithFewer(t *testing.T) {
 	if !gaveWay(first) || len(l.newcomers) != 4 {
 		t.Errorf("%d of one host", len(l.newcomers))
 	}
+}
+
+// All members of a large cluster may respond to a query at the same moment,
+// faster than the node accepts their streams.
+func TestStreamsOfAThousandMembers(t *testing.T) {
+	testenv.Long(t)
+	synctest.Test(t, func(t *testing.T) {
+		n := new(pipes)
+		a := n.listen(t, "10.0.0.1:1", TCPConfig{})
+		members := n.listen(t, "10.0.0.2:1", TCPConfig{})
+		var streams []net.Conn
+		for i := range 1000 {
+			n.remote = textAddr(fmt.Sprintf("10.1.%d.%d:1", i/256, i%256))
+			out, err := members.DialStream(t.Context(), a.Addr())
+			if err != nil {
+				t.Fatal(err)
+			}
+			defer out.Close()
+			streams = append(streams, out)
+			synctest.Wait()
+		}
+		if shed := a.Stats().Shed; shed > 0 {
+			t.Fatalf("%d streams were closed", shed)
+		}
+		for range streams {
+			in, err := a.AcceptStream()
+			if err != nil {
+				t.Fatal(err)
+			}
+			defer in.Close()
+			go in.Read(make([]byte, 1))
+		}
+		time.Sleep(3 * a.config.IdleTimeout)
+		for _, out := range streams {
+			if _, err := out.Write([]byte{1}); err != nil {
+				t.Fatalf("after a long silence: %v", err)
+			}
+		}
+	})
 }

@@ -13,8 +13,8 @@ import (
 const (
 	// maxNewcomers is the maximum number of incoming connections without a
 	// preamble, including TLS handshakes, and of streams that wait to be
-	// accepted.
-	maxNewcomers = 512
+	// accepted. All members of a cluster of 1,000 may connect at once.
+	maxNewcomers = 1024
 
 	// maxAcceptPause is the maximum pause after an error of the system,
 	// such as too many open files.

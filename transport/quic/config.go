@@ -100,8 +100,9 @@ const (
 
 	// maxStreams is the maximum number of streams that a peer opens on one
 	// connection, and maxBacklog that of all that wait for AcceptStream.
+	// All members of a cluster of 1,000 may open one at once.
 	maxStreams = 100
-	maxBacklog = 128
+	maxBacklog = 1024
 	// firstWindow is the number of bytes that a peer can send over a stream
 	// that is not read. It grows up to maxWindow while the stream is read.
 	firstWindow = 64 << 10

@@ -1,11 +1,13 @@
 package quic
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"net"
 	"net/netip"
 	"runtime"
+	"sync"
 	"testing"
 	"time"
 
@@ -157,11 +159,15 @@ func TestConnectionsWithStreamsStay(t *testing.T) {
 
 func TestUnacceptedStreamsAreBounded(t *testing.T) {
 	b := listen(t, "b")
+	const limit = 128 // maxBacklog would take long to fill with data
+	b.mu.Lock()
+	b.backlog = make(chan *stream, limit)
+	b.mu.Unlock()
 	before, data := heap(), make([]byte, 8*firstWindow)
 	taken, written := 0, 0
 	for range 4 {
 		a := listen(t, "a")
-		for range maxBacklog / 2 {
+		for range limit / 2 {
 			out, err := dialStream(t, a, b.Addr())
 			if err != nil {
 				if !errors.Is(err, errPeerFull) {
@@ -181,10 +187,10 @@ func TestUnacceptedStreamsAreBounded(t *testing.T) {
 		}
 		deliver(t, a, b, string(data[:maxPacketBytes])) // unread streams block no packet
 	}
-	if taken != maxBacklog || written > maxBacklog*firstWindow {
+	if taken != limit || written > limit*firstWindow {
 		t.Errorf("%d streams wait with %d bytes", taken, written)
 	}
-	wantHeap(t, before, 3*maxBacklog*firstWindow)
+	wantHeap(t, before, 3*limit*firstWindow)
 }
 
 func TestUnreadPacketsAreBounded(t *testing.T) {
@@ -219,4 +225,24 @@ func TestDialsAreBounded(t *testing.T) {
 	if s := a.Stats(); s.Dials > maxDials || s.Shed != 1 || failures > maxFailures {
 		t.Errorf("%d failures, %+v", failures, s)
 	}
+}
+
+// All members of a large cluster may respond to a query at the same moment,
+// faster than the node accepts their streams.
+func TestAThousandStreamsWait(t *testing.T) {
+	b := listen(t, "b")
+	for range 1000 / maxStreams {
+		a := listen(t, "a")
+		var dials sync.WaitGroup
+		errs := make([]error, maxStreams)
+		for i := range errs {
+			dials.Go(func() { _, errs[i] = dialStream(t, a, b.Addr()) })
+		}
+		dials.Wait()
+		if err := cmp.Or(errs...); err != nil {
+			t.Fatal(err)
+		}
+		defer kill(a) // Close would wait for the streams
+	}
+	kill(b)
 }

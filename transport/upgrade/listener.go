@@ -11,8 +11,9 @@ import (
 
 const (
 	// maxWaiting is the maximum number of connections that wait for Accept.
-	// Further requests get the status 429.
-	maxWaiting = 512
+	// Further requests get the status 429. All members of a cluster of 1,000
+	// may connect at once.
+	maxWaiting = 1024
 	// maxWait is the maximum time to write the response and to wait for
 	// Accept. After it, the connection is closed.
 	maxWait = 5 * time.Second

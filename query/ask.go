@@ -24,6 +24,7 @@ var (
 	errNotReceived = fmt.Errorf("%w, and no sign that the member has received the question", ErrNoAnswer)
 	errGone        = fmt.Errorf("%w: the member failed, left or was restarted", ErrNoAnswer)
 	errBusy        = fmt.Errorf("%w: the member is answering too many questions", ErrNoAnswer)
+	errRetagged    = fmt.Errorf("%w: %s", ErrNoAnswer, retaggedText)
 	errUnread      = fmt.Errorf("%w was kept, because too many earlier ones were not read", ErrNoAnswer)
 	errUnknown     = fmt.Errorf("%w: %w", ErrNoAnswer, swim.ErrUnknownMember)
 )
@@ -128,6 +129,10 @@ func (q *Queries) receive(from string, r *reply) {
 	case r.status == received:
 		if a != nil {
 			a.received(r.origin)
+		}
+	case r.retagged(): // also comes if this node knew of the change
+		if a != nil {
+			a.answer(r)
 		}
 	case a == nil || !a.answer(r):
 		q.counters.dropped.Add(1)

@@ -129,6 +129,9 @@ func (a *asking) answer(r *reply) bool {
 		return false
 	case from.answered:
 		return true
+	case r.retagged():
+		a.fail(from, errRetagged)
+		return true
 	case a.unreadBytes+len(r.payload) > maxUnreadBytes:
 		a.fail(from, errUnread)
 		return false

@@ -34,6 +34,9 @@ const (
 	maxSlots   = 256
 	maxServing = 64
 	maxRelays  = 8
+	// maxRefusals is the maximum number of refusals that wait for a
+	// confirmation. Further ones are sent as packets.
+	maxRefusals = 4 * maxQuestions
 
 	maxNameBytes    = 64
 	maxPayloadBytes = 64 << 10
@@ -69,6 +72,10 @@ const (
 	busy                 // there is no slot for the asker
 )
 
+// retaggedText is the error of a member that is no longer selected. It is no
+// status, because earlier versions drop a reply with an unknown status.
+const retaggedText = "the member no longer has the tags that the question selects"
+
 type question struct {
 	selection
 	id      uint64
@@ -84,6 +91,9 @@ type reply struct {
 	asker, origin string
 	payload       []byte
 }
+
+// retagged reports whether r says that its origin is no longer selected.
+func (r *reply) retagged() bool { return r.status == failed && string(r.payload) == retaggedText }
 
 // fail makes r report err.
 func (r *reply) fail(err error) {

@@ -18,7 +18,9 @@ func To(names ...string) Option {
 }
 
 // Tagged selects members by a tag; see package tags. With several options, only
-// members that match all of them are asked.
+// members that match all of them are asked. If a member has lost the tag when
+// the question arrives, its function is not called, and its [Answer] has an
+// error that wraps [ErrNoAnswer].
 func Tagged(key, value string) Option {
 	return func(s *selection) { s.tags = append(s.tags, tag{key, value}) }
 }
@@ -40,9 +42,12 @@ type selection struct {
 
 type tag struct{ key, value string }
 
+// hasName reports whether a member with that name can be selected.
+func (s *selection) hasName(name string) bool { return !s.named || slices.Contains(s.names, name) }
+
 // has reports whether m is selected.
 func (s *selection) has(m swim.Member) bool {
-	if s.named && !slices.Contains(s.names, m.Name) {
+	if !s.hasName(m.Name) {
 		return false
 	}
 	for _, want := range s.tags {

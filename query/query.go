@@ -34,6 +34,7 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/swim-go/swim"
 )
@@ -45,6 +46,7 @@ type Queries struct {
 	started  atomic.Pointer[running] // nil before NotifyStart
 	serving  slots                   // for each Func, until its answer is sent
 	relaying slots                   // for each answer being relayed
+	refusing chan struct{}           // a semaphore for refusals being sent
 	counters counters
 
 	mu    sync.Mutex
@@ -66,7 +68,10 @@ func New(next swim.Delegate) *Queries {
 	if next == nil {
 		next = swim.DelegateFuncs{}
 	}
-	return &Queries{next: next, funcs: make(map[string]Func), asked: make(map[uint64]*asking)}
+	return &Queries{
+		next: next, refusing: make(chan struct{}, maxRefusals),
+		funcs: make(map[string]Func), asked: make(map[uint64]*asking),
+	}
 }
 
 // Handle registers the function that answers questions with the given name. It
@@ -130,11 +135,13 @@ type counters struct{ asked, answered, unanswered, served, dropped atomic.Uint64
 type running struct {
 	ctx  context.Context
 	node *swim.Node
+	tags *tagChanges
 }
 
 func (q *Queries) start(node *swim.Node) {
 	ctx, cancel := context.WithCancel(context.Background())
-	q.started.Store(&running{ctx, node})
+	tags := &tagChanges{meta: node.Local().Meta, changed: make(map[string]time.Time)}
+	q.started.Store(&running{ctx, node, tags})
 	go func() {
 		<-node.Done()
 		cancel()

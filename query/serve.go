@@ -56,7 +56,13 @@ func (q *Queries) receiveQuestion(from swim.Member, payload []byte) {
 		q.counters.dropped.Add(1)
 		return
 	}
-	if !question.has(run.node.Local()) {
+	if self := run.node.Local(); !question.has(self) {
+		run.tags.update(run.node) // the event may still be on its way
+		if question.hasName(self.Name) && run.tags.mayHaveHad(question.tags) {
+			r := reply{id: question.id, asker: from.Name, origin: self.Name}
+			r.fail(errors.New(retaggedText))
+			q.refuse(run, &question, &r)
+		}
 		return
 	}
 	if question.timeout -= run.node.Waited(); question.timeout <= 0 {
@@ -73,16 +79,36 @@ func (q *Queries) take(run *running, from swim.Member, question *question) {
 	r := reply{id: question.id, asker: from.Name, origin: run.node.Local().Name}
 	if f == nil {
 		r.status = unhandled
-		q.sendPackets(run.ctx, run, &r, question.relays)
+		q.refuse(run, question, &r)
 		return
 	}
 	if !q.serving.take(r.asker) {
 		q.counters.dropped.Add(1)
 		r.status = busy
-		q.sendPackets(run.ctx, run, &r, question.relays)
+		q.refuse(run, question, &r)
 		return
 	}
 	go q.serve(run, from, question, f, r)
+}
+
+// refuse tells the asker that no function is called. It needs a confirmation as
+// an answer does: after a lost packet, the asker would wait until its timeout.
+func (q *Queries) refuse(run *running, question *question, r *reply) {
+	relays := question.relays // the goroutine must not keep the payload
+	select {
+	case q.refusing <- struct{}{}:
+	default:
+		q.sendPackets(run.ctx, run, r, relays)
+		return
+	}
+	ctx, cancel := context.WithTimeout(run.ctx, question.timeout)
+	go func() {
+		defer func() { <-q.refusing }()
+		defer cancel()
+		if q.sendAnswer(ctx, run, r, relays) != nil {
+			q.counters.dropped.Add(1)
+		}
+	}()
 }
 
 // serve calls the function and sends its answer. Meanwhile it acknowledges the
@@ -133,7 +159,7 @@ func (q *Queries) acknowledge(working context.Context, run *running, r reply, re
 	}
 }
 
-// sendPackets sends a reply without a payload, which may be lost.
+// sendPackets sends a short reply, which may be lost.
 func (q *Queries) sendPackets(ctx context.Context, run *running, r *reply, relays int) {
 	if r.asker == r.origin {
 		q.receive(r.origin, r)

@@ -13,11 +13,11 @@ import (
 // Members fetch large broadcasts one after another. Those that have to wait for
 // their turn are not lost, and a sender that is faster waits.
 func TestBurstOfLargeOnesIsFetched(t *testing.T) {
-	testenv.Exhaustive(t)
-	for _, c := range []struct {
+	for i, c := range []struct {
 		members, senders, count, bytes int
 		delay                          time.Duration
 	}{
+		{2, 1, 12, 1e6, 50 * time.Millisecond}, // announced faster than fetched
 		{2, 1, 1000, 2000, time.Millisecond},
 		{2, 1, 1000, 2000, 25 * time.Millisecond}, // fetched at 40 a second, and kept for ten
 		{4, 1, 3000, 2000, time.Millisecond},
@@ -25,6 +25,9 @@ func TestBurstOfLargeOnesIsFetched(t *testing.T) {
 		{4, 1, 50, 1e6, time.Millisecond}, // more than there is memory for
 	} {
 		t.Run(fmt.Sprintf("%d of %d send %d times %d B, delay %v", c.senders, c.members, c.count, c.bytes, c.delay), func(t *testing.T) {
+			if i > 0 {
+				testenv.Exhaustive(t)
+			}
 			l := newLedger(t, 1)
 			l.Net.Delay = func(*rand.Rand) time.Duration { return c.delay }
 			l.cluster(c.members)

@@ -59,13 +59,24 @@ func (m *Machine) fetchLater(it *item) {
 }
 
 // fetchersLag reports whether this node announces payloads faster than others
-// fetch them.
+// fetch them. It looks back by maxUnfetched broadcasts, or by QueueBytes if that
+// is less: large payloads would otherwise displace each other unfetched.
 func (m *Machine) fetchersLag() bool {
 	if m.self == nil || m.cfg.Members.Len() < 2 {
 		return false
 	}
-	it := m.self.before(maxUnfetched)
-	return it != nil && protocol.IsAnnounced(&it.b) && it.taken == 0 && m.now-it.came < m.intervals(unfetchedIntervals)
+	bytes := 0
+	for n := uint64(1); n <= maxUnfetched; n++ {
+		it := m.self.before(n)
+		if it == nil {
+			break
+		}
+		bytes += it.bytes()
+		if n == maxUnfetched || bytes >= m.cfg.QueueBytes {
+			return protocol.IsAnnounced(&it.b) && it.taken == 0 && m.now-it.came < m.intervals(unfetchedIntervals)
+		}
+	}
+	return false
 }
 
 // startFetches sends requests, up to maxFetches.

@@ -14,7 +14,8 @@ import (
 
 const (
 	// maxWaiting is the maximum number of events that wait for the program.
-	maxWaiting = 1024
+	// A node that joins gets an event for each member at once.
+	maxWaiting = 16384
 	// restartPause is the minimum time before a program that ended is started
 	// again.
 	restartPause = time.Second
@@ -48,9 +49,13 @@ type hook struct {
 }
 
 func newHook(path string, log *slog.Logger) *hook {
+	var waiting chan control.Change // takes megabytes
+	if path != "" {
+		waiting = make(chan control.Change, maxWaiting)
+	}
 	return &hook{
 		path: path, log: log, logged: make(map[string]time.Time),
-		waiting: make(chan control.Change, maxWaiting), arrived: make(chan struct{}, 1), stopped: make(chan struct{}),
+		waiting: waiting, arrived: make(chan struct{}, 1), stopped: make(chan struct{}),
 		restartPause: restartPause, stallTime: stallTime, exitTime: exitTime,
 		lost: script.NewTally(func(count int) {
 			log.Warn("the program for events is too slow; events were lost", "program", path, "count", count, "remedy", hookRemedy)

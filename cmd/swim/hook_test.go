@@ -80,9 +80,10 @@ func (h *hookTrial) expect(file, text string, times int) {
 func TestHookGetsTheLastEvents(t *testing.T) {
 	h := startHook(t, "cat >events; echo end >>events", time.Minute, time.Millisecond)
 	h.await("starts", "\n", 1, 0)
-	h.send(maxWaiting)
+	const members = 5000 // of a cluster that the agent joins
+	h.send(members)
 	h.end()
-	h.expect("events", `"kind":"joined"`, maxWaiting)
+	h.expect("events", `"kind":"joined"`, members)
 	h.expect("events", "end\n", 1)
 	h.expect("log", "lost", 0)
 }
@@ -117,7 +118,7 @@ func TestHookThatStopsReading(t *testing.T) {
 		h.await("log", "stopped reading", 1, 0)
 	}
 	h.await("log", "stopped reading", 1, 100)
-	h.await("log", "events were lost", 1, 100)
+	h.await("log", "events were lost", 1, maxWaiting)
 	h.send(1000)
 	h.end()
 	if lines := h.count("log", "\n"); lines > 10 {

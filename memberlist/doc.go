@@ -144,6 +144,9 @@
 //     none, are ignored. An empty Config.Name becomes the address.
 //   - A state or a reliable message may have 32 MiB, or SWIM_STATE_BYTES. The
 //     original allows 20 MiB, and up to v0.5 any state.
+//   - The reliable messages that are arriving or in NotifyMsg share 128 MiB, or
+//     four times SWIM_STATE_BYTES if that is more. The receiver drops and logs
+//     further messages above 32 KiB, and SendReliable may still return nil.
 //   - A packet may have 64 KiB before compression, or UDPBufferSize if that is
 //     more, instead of 40 MiB. Packets below 256 bytes are not compressed.
 //   - A HandoffQueueDepth, UDPBufferSize or TCPTimeout of 0 stops nothing.

@@ -68,7 +68,6 @@ func (r *Registry) start(n *swim.Node) {
 	close(r.started)
 
 	go r.broadcastBatches()
-	go r.serveRequests()
 	// NotifyEvent alone would keep the entries of a dead member while another
 	// callback blocks.
 	go func() {

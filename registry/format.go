@@ -30,7 +30,12 @@ const (
 	// maxBatchBytes is the maximum size of the edits in a batch. After more
 	// changes, the readers fetch the table.
 	maxBatchBytes = 512 << 10
-	maxPageBytes  = 128 << 10
+	// A response begins with a page of firstPageBytes. Later pages are sized to
+	// take pageTime, which is far below the timeout of Send.
+	minPageBytes   = 2 << 10
+	firstPageBytes = 16 << 10
+	maxPageBytes   = 128 << 10
+	pageTime       = 5 * time.Second
 	// maxHeldBytes is the maximum size of the batches that wait for all fetches.
 	maxHeldBytes = 16 << 20
 	// maxFetches is the number of fetches that may begin at once. Each frees its

@@ -28,8 +28,8 @@ type publisher struct {
 	written chan struct{}       // signals a change
 
 	requests map[string]*response // the last one of each reader
-	serving  int                  // the size of the tables that are being sent
-	asked    chan struct{}        // signals a request, or the end of a response
+	latest   *snapshot            // nil if it is not being sent
+	serving  int                  // the size of all snapshots
 }
 
 // response is the state of a request at its owner.
@@ -38,10 +38,18 @@ type response struct {
 	cancel context.CancelFunc // nil while it waits
 }
 
+// snapshot is a version of the table that is being sent. Its responses share it.
+type snapshot struct {
+	version   uint64
+	bytes     int
+	responses int
+	encoded   func() []byte // is slow at first, so call it without the lock
+}
+
 func newPublisher() publisher {
 	return publisher{
 		unsent: make(map[string]struct{}), written: make(chan struct{}, 1),
-		requests: make(map[string]*response), asked: make(chan struct{}, 1),
+		requests: make(map[string]*response),
 	}
 }
 
@@ -133,80 +141,108 @@ func (r *Registry) receiveRequest(reader string, q request) {
 		old.cancel()
 	}
 	r.requests[reader] = &response{request: q}
-	signal(r.asked)
+	r.serve(reader, r.requests[reader])
 }
 
-// serveRequests responds to all waiting requests with one version of the table.
-// They wait while the versions that are being sent exceed Options.Bytes.
-func (r *Registry) serveRequests() {
-	for receive(r.running, r.asked) {
-		r.mu.Lock()
-		if r.serving <= r.options.Bytes {
-			r.serveWaiting()
+// serve begins the response to a request, unless that has to wait for memory.
+func (r *Registry) serve(reader string, q *response) {
+	p := page{id: q.id, version: r.own.version, size: uint64(r.own.bytes)}
+	p.last = q.version != p.version && p.size <= q.room
+	var s *snapshot
+	if p.last {
+		if s = r.acquire(); s == nil {
+			return
 		}
-		r.mu.Unlock()
 	}
-}
-
-func (r *Registry) serveWaiting() {
-	var entries []edit
-	var responses sync.WaitGroup
-	encode := sync.OnceValue(func() []byte { // without the lock
-		slices.SortFunc(entries, byKey)
-		return appendEdits(nil, entries)
-	})
-	for reader, q := range r.requests {
-		if q.cancel != nil {
-			continue
-		}
-		p := page{id: q.id, version: r.own.version, size: uint64(r.own.bytes)}
-		if p.last = q.version != p.version && p.size <= q.room; p.last && entries == nil {
-			entries = r.own.list()
-			defer r.charge(r.own.bytes, &responses)
-		}
-		ctx, cancel := context.WithCancel(r.running)
-		q.cancel = cancel
-		responses.Go(func() {
-			defer cancel()
-			if p.last {
-				p.data = encode()
-			}
-			delivered := r.sendPages(ctx, reader, p) == nil && p.last
-			r.mu.Lock()
-			defer r.mu.Unlock()
-			if !delivered && r.requests[reader] == q { // so a repetition is served
-				delete(r.requests, reader)
-			}
-		})
-	}
-}
-
-// charge counts a version of the table as being sent, until its responses end.
-func (r *Registry) charge(size int, responses *sync.WaitGroup) {
-	r.serving += size
+	ctx, cancel := context.WithCancel(r.running)
+	q.cancel = cancel
 	go func() {
-		responses.Wait()
+		defer cancel()
+		if s != nil {
+			defer r.release(s)
+			p.data = s.encoded()
+		}
+		delivered := r.sendPages(ctx, reader, p) == nil && p.last
 		r.mu.Lock()
 		defer r.mu.Unlock()
-		r.serving -= size
-		signal(r.asked)
+		if !delivered && r.requests[reader] == q { // so a repetition is served
+			delete(r.requests, reader)
+		}
 	}()
 }
 
-// sendPages sends a response in pages that fit Limits.PayloadBytes.
-func (r *Registry) sendPages(ctx context.Context, reader string, rest page) error {
-	for limit := maxPageBytes; ; {
-		p := rest
-		p.data, p.last = rest.data[:min(limit, len(rest.data))], rest.last && len(rest.data) <= limit
-		err := r.node.Send(ctx, reader, p.encode())
-		if size, ok := errors.AsType[*swim.SizeError](err); ok && size.Limit > maxPageHeader && size.Limit-maxPageHeader < limit {
-			limit = size.Limit - maxPageHeader
-			continue
+// acquire returns the snapshot of the present version. It returns nil if there
+// is none, and those of earlier versions exceed Options.Bytes.
+func (r *Registry) acquire() *snapshot {
+	if r.latest == nil || r.latest.version != r.own.version {
+		if r.serving > r.options.Bytes {
+			return nil
 		}
-		if rest.data, rest.offset = rest.data[len(p.data):], rest.offset+uint64(len(p.data)); err != nil || len(rest.data) == 0 {
-			return err
+		entries := r.own.list()
+		encoded := sync.OnceValue(func() []byte {
+			slices.SortFunc(entries, byKey)
+			return appendEdits(nil, entries)
+		})
+		r.latest = &snapshot{version: r.own.version, bytes: r.own.bytes, encoded: encoded}
+		r.serving += r.own.bytes
+	}
+	r.latest.responses++
+	return r.latest
+}
+
+// release ends a use of a snapshot. After the last use, it serves the requests
+// that have waited for memory.
+func (r *Registry) release(s *snapshot) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	s.responses--
+	if s.responses > 0 {
+		return
+	}
+	r.serving -= s.bytes
+	if r.latest == s {
+		r.latest = nil
+	}
+	for reader, q := range r.requests {
+		if q.cancel == nil {
+			r.serve(reader, q)
 		}
 	}
+}
+
+// sendPages sends a response in pages that fit Limits.PayloadBytes and the pace
+// of the link. With a fixed size, enough readers on one link would make every
+// Send time out, and all of them would begin again without end.
+func (r *Registry) sendPages(ctx context.Context, reader string, rest page) error {
+	paced, limit := firstPageBytes, maxPageBytes
+	for {
+		size := min(paced, limit, len(rest.data))
+		p := rest
+		p.data, p.last = rest.data[:size], rest.last && size == len(rest.data)
+		began := time.Now()
+		err := r.node.Send(ctx, reader, p.encode())
+		took := time.Since(began)
+		tooLarge, _ := errors.AsType[*swim.SizeError](err)
+		switch {
+		case tooLarge != nil && tooLarge.Limit > maxPageHeader && tooLarge.Limit-maxPageHeader < limit:
+			limit = tooLarge.Limit - maxPageHeader
+		case errors.Is(err, swim.ErrUnconfirmed) && took > pageTime && size > minPageBytes:
+			// The link may have slowed down. If the page has arrived after all,
+			// the reader notices the overlap and sends a new request.
+			paced = minPageBytes
+		case err != nil || size == len(rest.data):
+			return err
+		default:
+			rest.data, rest.offset = rest.data[size:], rest.offset+uint64(size)
+			paced = nextPageBytes(size, took)
+		}
+	}
+}
+
+// nextPageBytes returns the size that takes pageTime at the pace of a page.
+func nextPageBytes(size int, took time.Duration) int {
+	next := int64(size) * int64(pageTime) / int64(max(took, 1))
+	return int(min(max(next, minPageBytes), maxPageBytes))
 }
 
 // list returns the entries of a table, in any order.

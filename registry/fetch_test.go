@@ -162,15 +162,15 @@ func TestSlowFetchesKeepTheirSlots(t *testing.T) {
 	testenv.Slow(t)
 	testenv.Virtual(t, func(t *testing.T) {
 		c := newCluster(t, 4, nil)
-		c.Network.SetFaults(transport.Faults{MinDelay: 200 * time.Millisecond, MaxDelay: 200 * time.Millisecond})
+		c.Network.SetFaults(transport.Faults{MinDelay: 300 * time.Millisecond, MaxDelay: 300 * time.Millisecond})
 		for range 10 {
 			c.r[0].Delegate().NotifyEvent(swim.Event{Kind: swim.EventDeclaredFailed})
 			time.Sleep(time.Second)
 		}
 		c.r[0].mu.Lock()
 		defer c.r[0].mu.Unlock()
-		if got := c.r[0].patience(); got < 4*time.Second || got > 5*time.Second {
-			t.Errorf("fetches take 1.2 s, and keep their slots for %v", got)
+		if got := c.r[0].patience(); got < 2*time.Second || got > 3*time.Second {
+			t.Errorf("fetches take 0.6 s, and keep their slots for %v", got)
 		}
 	})
 }

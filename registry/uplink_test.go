@@ -4,8 +4,6 @@ import (
 	"context"
 	"fmt"
 	"net"
-	"slices"
-	"sync"
 	"testing"
 	"time"
 
@@ -65,7 +63,7 @@ func (c *cluster) startBehindUplink(rate, bytes int) *Registry {
 		if err != nil {
 			c.t.Fatal(err)
 		}
-		cfg.Transport = &uplink{Memory: memory, rate: time.Duration(rate)}
+		cfg.Transport = &uplink{Memory: memory, link: testenv.Uplink{Rate: rate}}
 	})
 	return c.r[len(c.r)-1]
 }
@@ -73,9 +71,7 @@ func (c *cluster) startBehindUplink(rate, bytes int) *Registry {
 // uplink is a transport whose streams share a number of bytes per second.
 type uplink struct {
 	*transport.Memory
-	rate time.Duration
-	mu   sync.Mutex
-	free time.Time
+	link testenv.Uplink
 }
 
 func (u *uplink) DialStream(ctx context.Context, to string) (net.Conn, error) {
@@ -88,26 +84,5 @@ func (u *uplink) wrap(c net.Conn, err error) (net.Conn, error) {
 	if err != nil {
 		return nil, err
 	}
-	return paced{c, u}, nil
-}
-
-type paced struct {
-	net.Conn
-	link *uplink
-}
-
-func (c paced) Write(p []byte) (written int, err error) {
-	for part := range slices.Chunk(p, 1400) {
-		c.link.mu.Lock()
-		wait := max(time.Until(c.link.free), 0) + time.Duration(len(part))*time.Second/c.link.rate
-		c.link.free = time.Now().Add(wait)
-		c.link.mu.Unlock()
-		time.Sleep(wait)
-		n, err := c.Conn.Write(part)
-		written += n
-		if err != nil {
-			return written, err
-		}
-	}
-	return written, nil
+	return u.link.Carry(c), nil
 }

@@ -44,9 +44,9 @@ type TLSConfig struct {
 	// first DNS name, and an error without one.
 	Identity func(*x509.Certificate) (string, error)
 	// MaxAge is the maximum duration of a connection for packets, and of the
-	// idle streams of a node. After it, the peer has to present its
+	// streams that a node keeps. After it, the peer has to present its
 	// certificate again. They also end when a certificate of the peer
-	// expires. Other streams end within Limits.StreamTimeout. Default 1h.
+	// expires. Limits.StreamTimeout limits other streams. Default 1h.
 	MaxAge time.Duration
 }
 

@@ -41,6 +41,8 @@ const (
 	// announced the broadcast. It doubles with every third request, since a
 	// large payload takes long on a slow path.
 	fetchTimeout = 5
+	// arrivalTimeout is that number after a part of a slow response.
+	arrivalTimeout = 15
 )
 
 func (m *Machine) fetchLater(it *item) {
@@ -243,6 +245,17 @@ func (m *Machine) retryFetches() {
 		}
 	}
 	m.startFetches()
+}
+
+// Arriving notes that a part of the response to a request has come. To repeat
+// the request now would add to the load of a slow link.
+func (m *Machine) Arriving(now time.Duration, seq uint32) {
+	m.begin(now)
+	for _, f := range m.fetches {
+		if f.seq == seq {
+			f.retryAt = max(f.retryAt, m.now+m.intervals(arrivalTimeout))
+		}
+	}
 }
 
 // Unsent notes that a request over a stream was not sent, or got no response.

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"math/rand/v2"
+	"net"
 	"slices"
 	"time"
 
@@ -181,7 +182,11 @@ func (p *Port) exchangeOnce(ctx context.Context, dialTime time.Duration, to stri
 	if accepted == nil { // a proxy may close the stream then, as if no process were behind it
 		defer time.AfterFunc(finishAfter, conn.closeWrite).Stop()
 	}
-	frame, err := p.readFrame(ctx, conn)
+	var response net.Conn = conn
+	if m.Kind == protocol.Fetch {
+		response = &fetchStream{Conn: conn, handler: p.handler, seq: m.Seq, reported: time.Now()}
+	}
+	frame, err := p.readFrame(ctx, response)
 	if err == nil {
 		defer frame.free()
 		err = rejectionIn(frame.first())
@@ -197,6 +202,26 @@ func (p *Port) exchangeOnce(ctx context.Context, dialTime time.Duration, to stri
 		return cause.ErrRejected
 	}
 	return err
+}
+
+// fetchStream tells the loop that a slow response is still arriving.
+type fetchStream struct {
+	net.Conn
+	handler  Handler
+	seq      uint32
+	reported time.Time
+}
+
+// reportPause is the least time between two reports of a fetchStream.
+const reportPause = 100 * time.Millisecond
+
+func (s *fetchStream) Read(p []byte) (int, error) {
+	n, err := s.Conn.Read(p)
+	if n > 0 && time.Since(s.reported) >= reportPause {
+		s.reported = time.Now()
+		s.handler.Failed(Failure{Seq: s.seq, Kind: protocol.Fetch, Accepted: true})
+	}
+	return n, err
 }
 
 // unvouched marks the members in an old list as silent, so that the receiver asks

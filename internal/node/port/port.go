@@ -126,8 +126,9 @@ type Handler interface {
 }
 
 // Failure is a request that was not sent, or got no response. With Accepted it
-// is no failure: the host has accepted the stream of a ping. Both reports take
-// the same way to the loop, so that they stay in order.
+// is no failure: the host has accepted the stream of a ping, or the response to
+// a fetch is arriving. All reports take the same way to the loop, so that they
+// stay in order.
 type Failure struct {
 	Seq      uint32
 	Kind     uint8

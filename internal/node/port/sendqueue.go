@@ -140,14 +140,18 @@ func (s *sendQueues) confirm(q *sendQueue, seq uint32) bool {
 	return true
 }
 
-// oldestBytes returns the size of the payload whose receipt is due next.
-func (s *sendQueues) oldestBytes(q *sendQueue) int {
+// bufferedBytes estimates the payload that all streams have written, and that may
+// still be in the buffers of this host.
+func (s *sendQueues) bufferedBytes() (bytes int) {
+	const bufferBytes = 128 << 10 // of a stream on a slow link
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if q.written == 0 {
-		return 0
+	for _, q := range s.byAddr {
+		if q.written > 0 {
+			bytes += min(len(q.messages[0].msg.Payload), bufferBytes)
+		}
 	}
-	return len(q.messages[0].msg.Payload)
+	return bytes
 }
 
 // list returns the messages of a queue.

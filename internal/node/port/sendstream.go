@@ -41,6 +41,9 @@ const (
 	// sendPatience is the time without progress after which a stream gives way
 	// to a queue that waits.
 	sendPatience = time.Second
+	// fastRate is the number of bytes per second above which a stream is written
+	// in large parts.
+	fastRate = 1 << 20
 	// sendDialTime is the maximum time to open a stream. It leaves time for
 	// two retransmissions of TCP.
 	sendDialTime = 4 * time.Second
@@ -184,14 +187,21 @@ func (p *Port) dialMember(ctx context.Context, to string) (*conn, error) {
 	return conn, nil
 }
 
-// endIfStuck ends a stream that makes no progress.
+// endIfStuck ends a stream that makes no progress for Limits.StreamTimeout. The
+// buffers of this host hide progress, so it adds the time that a slow link needs
+// to empty them.
 func (p *Port) endIfStuck(ctx context.Context, s *sendStream) {
+	timeout := p.cfg.StreamTimeout
+	var draining time.Duration
 	for support.Sleep(sendPatience, ctx.Done()) {
 		still := p.Elapsed() - time.Duration(s.moved.Load())
-		// A message that was written may still be leaving the buffers of this host.
-		leaving := min(timeFor(p.sends.oldestBytes(s.queue), minStreamRate), p.cfg.StreamTimeout)
+		if still < timeout {
+			draining = 0
+		} else if draining == 0 {
+			draining = timeFor(p.sends.bufferedBytes(), minStreamRate).Truncate(sendPatience)
+		}
 		switch {
-		case still >= p.cfg.StreamTimeout+leaving.Truncate(sendPatience):
+		case still >= min(timeout+draining, memberTimeouts*timeout):
 			s.end(errStuck)
 		case still >= sendPatience && p.sends.giveWay(s.queue):
 			s.end(errGaveWay)
@@ -273,6 +283,7 @@ func (s *sendStream) touch() { s.moved.Store(int64(s.env.Elapsed())) }
 // Write writes p in parts, to notice whether the peer takes them. That is no
 // progress while an earlier receipt is due: buffers take many short messages.
 func (s *sendStream) Write(p []byte) (written int, err error) {
+	began := time.Now()
 	for {
 		if s.receipts.Load() == s.sent {
 			s.touch()
@@ -280,8 +291,12 @@ func (s *sendStream) Write(p []byte) (written int, err error) {
 		if written == len(p) || err != nil {
 			return written, err
 		}
+		part := chunkBytes
+		if time.Since(began) < timeFor(written, fastRate) {
+			part = largeChunkBytes
+		}
 		var n int
-		n, err = s.conn.Write(p[written:min(written+largeChunkBytes, len(p))])
+		n, err = s.conn.Write(p[written:min(written+part, len(p))])
 		written += n
 	}
 }

@@ -24,6 +24,7 @@ import (
 //
 // Silent streams cannot keep out an honest stream, which has sent its request
 // long before it is the slowest of all, and then no longer competes with them.
+// A stream with messages goes on in kept.go.
 const (
 	// streamGrace is the time that a peer has to begin its request, or to
 	// take the response.
@@ -331,11 +332,15 @@ func (s *peerStream) Read(p []byte) (int, error) {
 // Write writes to the stream until the peer's deadline.
 func (s *peerStream) Write(p []byte) (written int, err error) {
 	for written < len(p) && err == nil {
+		part := p[written:min(written+writeChunkBytes, len(p))]
+		if s.member && written == 0 { // at its rate, a part takes longer than streamGrace
+			s.addMoved(len(part))
+		}
 		if err = s.extend(s.SetWriteDeadline); err != nil {
 			break
 		}
 		var n int
-		n, err = s.conn.Write(p[written:min(written+writeChunkBytes, len(p))])
+		n, err = s.conn.Write(part)
 		written += n
 		s.addMoved(n)
 	}

@@ -173,7 +173,7 @@ func TestStreamsThatWaitInCloseAreBounded(t *testing.T) {
 		send := func(from, to int) error {
 			ctx, cancel := context.WithTimeout(t.Context(), 200*time.Millisecond)
 			defer cancel()
-			defer time.Sleep(200 * time.Millisecond)
+			defer time.Sleep(3 * time.Second) // two of these end an idle stream
 			return c.Nodes[from].Send(ctx, fmt.Sprint("node-", to), make([]byte, 2000))
 		}
 		for range 1100 {

@@ -246,3 +246,57 @@ func TestPayloadsLeaveProbesTheirRate(t *testing.T) {
 		}
 	})
 }
+
+// streamsOfFirst wraps the streams of the first node.
+func streamsOfFirst(wrap func(net.Conn) net.Conn) func(int, *swim.Config) {
+	return func(i int, cfg *swim.Config) {
+		if i == 0 {
+			cfg.Transport = restreamed{cfg.Transport.(dialCounter).Memory, wrap}
+		}
+	}
+}
+
+func TestTransfersShareASlowUplink(t *testing.T) {
+	link := testenv.Uplink{Rate: 16_000}
+	underLoad(t, 5, streamsOfFirst(link.Carry), func(t *testing.T, c *loaded) {
+		c.others(26*time.Second, func(i int) time.Duration { return c.send(0, i, incompressible(100_000), 1, 0) })
+		if err := c.Nodes[0].Broadcast(t.Context(), "files", incompressible(30_000)); err != nil {
+			t.Fatal(err)
+		}
+		time.Sleep(9 * time.Second)
+		for _, n := range c.Nodes[1:] {
+			if s := n.Stats().Broadcasts; s.Fetched != 1 {
+				t.Errorf("%s: %+v", n.Local().Name, s)
+			}
+		}
+	})
+}
+
+// mortal is a stream whose peer has to be verified again at some time.
+type mortal struct {
+	net.Conn
+	expires time.Time
+	late    *atomic.Int64 // writes after that
+}
+
+func (m mortal) Expires() time.Time { return m.expires }
+
+func (m mortal) Write(p []byte) (int, error) {
+	if time.Since(m.expires) > time.Second {
+		m.late.Add(1)
+	}
+	return m.Conn.Write(p)
+}
+
+// Steady messages do not keep a stream beyond its certificate, at either end.
+func TestKeptStreamsExpire(t *testing.T) {
+	var late atomic.Int64
+	wrap := func(c net.Conn) net.Conn { return mortal{c, time.Now().Add(6 * time.Second), &late} }
+	underLoad(t, 2, streamsOfFirst(wrap), func(t *testing.T, c *loaded) {
+		for from := range 2 {
+			if took := c.send(from, 1-from, nil, 40, time.Second/2); took > 3*time.Millisecond || late.Load() > 0 {
+				t.Errorf("from %d: up to %v for a message, and %d writes on expired streams", from, took, late.Load())
+			}
+		}
+	})
+}

@@ -140,6 +140,22 @@ func (p *Port) Blocked(limit time.Duration) bool {
 	return since != 0 && p.Elapsed()-time.Duration(since) > limit
 }
 
+// DropUrgent drops the probes that wait for a blocked writer, and appends the
+// numbers of their requests to unsent. The caller holds the lock.
+func (p *Port) DropUrgent(unsent []uint32) []uint32 {
+	for {
+		select {
+		case out := <-p.outbox.urgent:
+			if protocol.AwaitsResponse(out.kind, out.seq) {
+				unsent = append(unsent, out.seq)
+			}
+			_ = p.drop(out, &p.Counters.OutboxFull)
+		default:
+			return unsent
+		}
+	}
+}
+
 // endWriter ends a writer that has nothing to do.
 func (p *Port) endWriter() {
 	if o := &p.outbox; o.waiting != nil && len(o.waiting) == 0 && p.Elapsed()-o.used > writerIdle {
@@ -166,8 +182,10 @@ func (p *Port) writePackets(urgent, waiting <-chan *outbound) {
 
 // nextPacket waits for a packet, and returns nil if the writer has to end.
 func (p *Port) nextPacket(urgent, waiting <-chan *outbound) (out *outbound) {
-	if len(urgent) > 0 {
-		waiting = nil
+	select {
+	case out = <-urgent:
+		return out
+	default:
 	}
 	select {
 	case out = <-urgent:

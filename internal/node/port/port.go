@@ -36,7 +36,7 @@ import (
 
 // Port is the network side of a node. Any goroutine may call its methods, except
 // for these, which need the node's lock:
-//   - Send, Stats and Tidy use the outbox.
+//   - Send, DropUrgent, Stats and Tidy use the outbox.
 //   - Dial, Post and Reply read a message of a Machine, which is valid only
 //     until the next input.
 type Port struct {
@@ -211,7 +211,8 @@ func (p *Port) Stats() Stats {
 	if !p.cfg.SharesStreams {
 		out += p.sends.open()
 	}
-	return Stats{len(p.outbox.waiting), outboxPackets, p.peers.taken(), out}
+	waiting := min(len(p.outbox.waiting)+len(p.outbox.urgent), outboxPackets)
+	return Stats{waiting, outboxPackets, p.peers.taken(), out}
 }
 
 // readFailed counts a failed read and pauses. It returns false if there is

@@ -150,9 +150,12 @@ func TestOneCallerDoesNotWaitForItsIdleStreams(t *testing.T) {
 }
 
 func TestFourMessagesASecondShareStreams(t *testing.T) {
-	underLoad(t, 2, nil, func(t *testing.T, c *loaded) {
+	noOtherStreams := func(_ int, cfg *swim.Config) {
+		cfg.Timing = swim.Timing{SyncInterval: -1, SeedInterval: -1, DisableCrashDetection: true}
+	}
+	underLoad(t, 2, noOtherStreams, func(t *testing.T, c *loaded) {
 		c.send(0, 1, nil, 1, 0)
-		if took := c.send(0, 1, nil, 200, 250*time.Millisecond); took > time.Millisecond || c.dials.Load() > 3 { // with two watches
+		if took := c.send(0, 1, nil, 200, 250*time.Millisecond); took > time.Millisecond || c.dials.Load() > 1 {
 			t.Errorf("%d streams, and up to %v for a message", c.dials.Load(), took)
 		}
 	})

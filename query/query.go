@@ -140,7 +140,7 @@ type running struct {
 
 func (q *Queries) start(node *swim.Node) {
 	ctx, cancel := context.WithCancel(context.Background())
-	tags := &tagChanges{meta: node.Local().Meta, changed: make(map[string]time.Time)}
+	tags := &tagChanges{meta: node.Local().Meta, changed: make(map[tag]time.Time)}
 	q.started.Store(&running{ctx, node, tags})
 	go func() {
 		<-node.Done()

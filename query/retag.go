@@ -13,8 +13,8 @@ const (
 	// retagTime is the time for which askers may select a member by its former
 	// tags.
 	retagTime = time.Minute
-	// maxRetagged is the maximum number of changed keys that are remembered.
-	// A question that selects by a further key waits for its timeout.
+	// maxRetagged is the maximum number of former tags that are remembered.
+	// A question that selects by a further one waits for its timeout.
 	maxRetagged = 1024
 )
 
@@ -25,7 +25,7 @@ const (
 type tagChanges struct {
 	mu      sync.Mutex
 	meta    string
-	changed map[string]time.Time // by key
+	changed map[tag]time.Time // by the former value
 }
 
 // update notes the changes since its last call.
@@ -36,12 +36,12 @@ func (c *tagChanges) update(node *swim.Node) {
 	if meta == c.meta {
 		return
 	}
-	maps.DeleteFunc(c.changed, func(_ string, at time.Time) bool { return time.Since(at) > retagTime })
+	maps.DeleteFunc(c.changed, func(_ tag, at time.Time) bool { return time.Since(at) > retagTime })
 	before, after := tags.Decode(c.meta), tags.Decode(meta)
 	for _, all := range []map[string]string{before, after} {
 		for key := range all {
 			if before[key] != after[key] && len(c.changed) < maxRetagged {
-				c.changed[key] = time.Now()
+				c.changed[tag{key, before[key]}] = time.Now()
 			}
 		}
 	}
@@ -53,7 +53,7 @@ func (c *tagChanges) mayHaveHad(wanted []tag) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for _, t := range wanted {
-		if tags.Get(c.meta, t.key) != t.value && time.Since(c.changed[t.key]) > retagTime {
+		if tags.Get(c.meta, t.key) != t.value && time.Since(c.changed[t]) > retagTime {
 			return false
 		}
 	}

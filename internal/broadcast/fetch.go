@@ -248,11 +248,12 @@ func (m *Machine) retryFetches() {
 }
 
 // Arriving notes that a part of the response to a request has come. To repeat
-// the request now would add to the load of a slow link.
+// the request now would add to the load of a slow link, unless another member
+// has the broadcast by now.
 func (m *Machine) Arriving(now time.Duration, seq uint32) {
 	m.begin(now)
 	for _, f := range m.fetches {
-		if f.seq == seq {
+		if f.seq == seq && f.it.via == f.asked {
 			f.retryAt = max(f.retryAt, m.now+m.intervals(arrivalTimeout))
 		}
 	}

@@ -48,7 +48,7 @@ func (p *Port) Dial(call context.Context, dialTime time.Duration, packet *step.P
 		if p.cfg.ReportAccepts {
 			accepted = &acceptance{report: func() { p.handler.Failed(Failure{Seq: m.Seq, Accepted: true}) }}
 		}
-		s, free := p.spare.add(cancel), leave
+		s, free := p.spare.add(cancel, false), leave
 		leave = func() {
 			if p.spare.remove(s) {
 				free()

@@ -8,7 +8,6 @@ import (
 	"os"
 	"slices"
 	"strings"
-	"sync"
 	"sync/atomic"
 	"time"
 
@@ -67,7 +66,7 @@ func (p *Port) countFrame(conn net.Conn, packet *frameReader, err error) {
 }
 
 // buffers has the memory for frames that are encoded, sealed and written.
-var buffers = sync.Pool{New: func() any { return new([]byte) }}
+var buffers sizedPool[[]byte]
 
 // writeFrame seals a message and sends it on a stream. A failure is counted.
 func (p *Port) writeFrame(conn net.Conn, message []byte) error {
@@ -80,8 +79,8 @@ func (p *Port) writeFrame(conn net.Conn, message []byte) error {
 
 // buildFrame encodes and seals a message for sendFrame.
 func (p *Port) buildFrame(ctx context.Context, m *wire.Message) (frame *[]byte, err error) {
-	buf := buffers.Get().(*[]byte)
-	defer buffers.Put(buf)
+	buf := buffers.get(len(m.Payload))
+	defer buffers.put(buf, len(m.Payload))
 	if *buf, err = p.encodeFrame(ctx, *buf, m); err != nil {
 		return nil, err
 	}
@@ -90,7 +89,7 @@ func (p *Port) buildFrame(ctx context.Context, m *wire.Message) (frame *[]byte, 
 
 // sealFrame seals an encoded message for sendFrame.
 func (p *Port) sealFrame(message []byte) (frame *[]byte, err error) {
-	frame = buffers.Get().(*[]byte)
+	frame = buffers.get(len(message))
 	buf := slices.Grow((*frame)[:0], frameHeadBytes+len(message)+p.layers.Envelope.Overhead())
 	if *frame, err = p.layers.Envelope.Seal(buf[:frameHeadBytes], message); err != nil {
 		p.Counters.EncodeErrors.Add(1)
@@ -108,7 +107,7 @@ func (p *Port) sendFrame(conn net.Conn, frame *[]byte) error {
 	}
 	p.Counters.StreamMessagesOut.Add(1)
 	p.Counters.StreamBytesOut.Add(uint64(len(*frame)))
-	buffers.Put(frame)
+	buffers.put(frame, len(*frame))
 	return nil
 }
 

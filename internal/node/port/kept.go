@@ -14,19 +14,20 @@ import (
 )
 
 // A stream that has brought a message of a member is kept for further messages;
-// sendStream is its other end. Kept streams have room of their own and need no
-// slot, so they never keep out a probe or a join. To slow a sender, the node
+// sendStream is its other end. Kept streams need no slot and leave room for
+// new ones, so they never keep out a probe or a join. To slow a sender, the node
 // stops reading its stream.
 
 const (
 	// maxKept is the number of streams for messages in each direction, unless
 	// Config.SharesStreams is set.
 	maxKept = 1024
-	// keptPerReserve is the limit of incoming streams, divided by their reserve.
+	// keptPerReserve allows a quarter more incoming streams while none is idle.
 	keptPerReserve = 4
-	// filesPerKept is the limit of open files of the process, divided by the most
-	// that the kept streams of one direction may take.
+	// filesPerKept limits each direction to a quarter of the files of the process.
 	filesPerKept = 4
+	// maxWaitingBytes is the memory of all messages that wait for the Delegate.
+	maxWaitingBytes = 64 << 20
 	// readAheadBytes lets one system call read a short frame with its length.
 	readAheadBytes = 512
 )
@@ -76,7 +77,7 @@ func (s *peerStream) setIdle(idle bool) bool {
 	if idle && len(t.kept) > t.mostKept {
 		delete(t.kept, s)
 	}
-	s.idle = idle
+	s.idle, s.began, s.moved = idle, time.Now(), 0
 	_, ok := t.kept[s]
 	return ok
 }
@@ -102,8 +103,17 @@ func (p *Port) takeMessage(ctx context.Context, s *peerStream, in *Inbound) (*wi
 			waiting, cancel = context.WithTimeout(ctx, p.cfg.StreamTimeout/2)
 			defer cancel()
 		}
-		p.YieldCoding(func() { in.CanWait = p.handler.AwaitRoom(waiting, in.Msg.Sender.Name) })
+		p.YieldCoding(func() { in.CanWait = p.awaitRoom(waiting, in) })
 	}
+}
+
+// awaitRoom waits for the Delegate. It returns false if the message may not wait
+// any longer.
+func (p *Port) awaitRoom(ctx context.Context, in *Inbound) bool {
+	bytes := int64(in.memory())
+	all := p.waitingBytes.Add(bytes)
+	defer p.waitingBytes.Add(-bytes)
+	return all <= maxWaitingBytes && p.handler.AwaitRoom(ctx, in.Msg.Sender.Name)
 }
 
 func isTaken(m *wire.Message) bool {
@@ -113,10 +123,12 @@ func isTaken(m *wire.Message) bool {
 // serveMessages serves a kept stream until its sender closes it, or it has to
 // end. limit closes it.
 func (p *Port) serveMessages(ctx context.Context, s *peerStream, from step.Path, limit *time.Timer) error {
-	_ = s.SetDeadline(time.Time{})
-	frame := p.newFrameReader(s.conn)
-	frame.stream = bufio.NewReaderSize(s.conn, readAheadBytes)
-	for kept, life := time.Now(), s.life(); time.Since(kept) < life; {
+	_ = s.SetWriteDeadline(time.Time{})
+	s.silence = p.cfg.StreamTimeout
+	frame := p.newFrameReader(s)
+	frame.stream = bufio.NewReaderSize(s, readAheadBytes)
+	kept, life := time.Now(), s.life()
+	for time.Since(kept) < life {
 		limit.Reset(p.cfg.StreamTimeout)
 		if !p.slowDown(ctx, from.Addr) {
 			break
@@ -132,7 +144,8 @@ func (p *Port) serveMessages(ctx context.Context, s *peerStream, from step.Path,
 		if err == nil {
 			err = frame.readBody(ctx)
 		}
-		if p.countFrame(s.conn, frame, err); err != nil {
+		p.countFrame(s, frame, err)
+		if err != nil {
 			return err
 		}
 		if err := p.serveMessage(ctx, s, from, frame); err != nil {

@@ -37,8 +37,8 @@ const (
 	// outboxForBroadcasts is the same for broadcasts, which may come faster
 	// than a network takes them.
 	outboxForBroadcasts = outboxPackets / 2
-	// urgentPackets is the number of probes that can wait beside the others, and
-	// the number of others from which on they do.
+	// urgentPackets is the number of probes that can wait in a queue of their own.
+	// They use it once as many other packets wait.
 	urgentPackets = 64
 	// slowPacket is the time to send a packet that shows that the network is
 	// slow. Then the writer sends all packets for the time slowTime.
@@ -90,7 +90,7 @@ func (p *Port) Send(packet *step.Packet, direct, unknown bool) error {
 }
 
 // isUrgent reports whether a packet is part of a probe, and may overtake others.
-// A departure may not: the payloads behind it would be refused.
+// A departure may not: the payloads that it overtook would be refused.
 func isUrgent(m *wire.Message) bool {
 	switch m.Kind {
 	case protocol.Ping, protocol.PingReq, protocol.Ack, protocol.Nack:

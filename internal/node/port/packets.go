@@ -29,6 +29,9 @@ type Inbound struct {
 	response *wire.Message
 }
 
+// memory returns the size of the buffers.
+func (in *Inbound) memory() int { return cap(in.packet) + cap(in.plain) + cap(in.room) }
+
 func (p *Port) newInbound() *Inbound {
 	if in, ok := p.inbounds.Get().(*Inbound); ok {
 		return in
@@ -90,10 +93,10 @@ func (p *Port) readPackets() {
 	}
 }
 
-// accept decodes a packet, unless its source exceeds its rate. That of an unknown
-// source is checked first, so that a flood costs next to nothing. That of a
-// member is checked last: it depends on the kind of the message, and packets
-// with a forged address must not use it up.
+// accept decodes a packet, unless its source exceeds its rate. An unknown source
+// is checked first, so that its flood costs next to nothing. A member is checked
+// after decoding: its rate depends on the kind of the message, and packets with
+// a forged address must not use it up.
 func (p *Port) accept(in *Inbound, packet []byte) bool {
 	now, from, payer := p.Elapsed(), in.From.Addr, p.sources.Account(in.From.Addr)
 	in.Unknown = !payer.Member

@@ -50,8 +50,8 @@ type Port struct {
 	refusals   refusals
 	compressor *compress.Compressor
 
-	inbounds  sync.Pool // for packets
-	messages  sync.Pool // the same for kept streams
+	inbounds  sync.Pool          // for packets
+	messages  sizedPool[Inbound] // the same for kept streams
 	outbounds sync.Pool
 	outbox    outbox
 	// writing is the time since which the writer sends a packet, or 0.
@@ -62,6 +62,8 @@ type Port struct {
 	watchers *watchers
 	sends    *sendQueues
 	spare    spareStreams // the streams in dialing that give way
+
+	waitingBytes atomic.Int64 // see awaitRoom
 
 	closingIn, closingOut *closers
 

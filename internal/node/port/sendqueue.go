@@ -29,9 +29,13 @@ type sendQueue struct {
 	written     int             // the number of leading messages that are on the stream
 	confirmedAt time.Time       // of the last receipt
 
-	hasSlot bool
-	heir    *sendQueue // gets the slot; no message is written any more
-	gaveWay bool       // its stream has stalled, so it ends no other for that
+	hasSlot   bool
+	successor *sendQueue // gets the slot; no message is written any more
+	// A queue that has had to give up its slot waits for some time before it takes
+	// that of another. Otherwise streams on a slow link could end each other for
+	// ever. The time doubles until a receipt comes.
+	restraint time.Duration
+	gaveWayAt time.Time
 }
 
 type queuedMessage struct {
@@ -90,24 +94,24 @@ func (s *sendQueues) moves(to string, seq uint32) bool {
 	return q != nil && q.index(seq) > 0 && time.Since(q.confirmedAt) < sendPatience
 }
 
-// A chore is what the writer of a stream has to do next.
-type chore uint8
+// A task is what the writer of a stream has to do next.
+type task uint8
 
 const (
-	write        chore = iota // a message
-	awaitReceipt              // or another message
-	awaitMessage              // the stream is idle
+	write        task = iota // a message
+	awaitReceipt             // or another message
+	awaitMessage             // the stream is idle
 	closeStream
 )
 
-// next returns the next chore, and sets m for write. A stream that is old takes
+// next returns the next task, and sets m for write. A stream that is old takes
 // no more messages. Nor does one that has had its turn, while others wait.
-func (s *sendQueues) next(q *sendQueue, m *wire.Message, hadTurn, old bool) chore {
+func (s *sendQueues) next(q *sendQueue, m *wire.Message, hadTurn, old bool) task {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	q.dropEnded()
 	wanted := len(s.waiting) > 0
-	ends := old || q.heir != nil
+	ends := old || q.successor != nil
 	switch {
 	case !ends && !(hadTurn && wanted) && q.written < min(len(q.messages), params.MaxUnconfirmed):
 		*m = q.messages[q.written].msg
@@ -118,7 +122,7 @@ func (s *sendQueues) next(q *sendQueue, m *wire.Message, hadTurn, old bool) chor
 	case ends:
 		return closeStream
 	case wanted:
-		s.bequeath(q, 0)
+		s.promise(q, 0)
 		return closeStream
 	}
 	return awaitMessage
@@ -135,7 +139,7 @@ func (s *sendQueues) confirm(q *sendQueue, seq uint32) bool {
 	}
 	q.messages = slices.Delete(q.messages, i, i+1)
 	q.written--
-	q.confirmedAt, q.gaveWay = time.Now(), false
+	q.confirmedAt, q.restraint = time.Now(), 0
 	q.signal()
 	return true
 }
@@ -174,7 +178,8 @@ func (s *sendQueues) empty(q *sendQueue) []queuedMessage {
 func (s *sendQueues) retire(q *sendQueue) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if q.dropEnded(); len(q.messages) > 0 {
+	q.dropEnded()
+	if len(q.messages) > 0 {
 		return false
 	}
 	delete(s.byAddr, q.to)
@@ -209,8 +214,8 @@ func (s *sendQueues) request(q *sendQueue) {
 	// Any idle stream gives way. The one that was idle for longest would be the
 	// next one needed by a caller that goes round the members.
 	for _, o := range s.byAddr {
-		if o.hasSlot && o.heir == nil && len(o.messages) == 0 {
-			o.heir = q
+		if o.hasSlot && o.successor == nil && len(o.messages) == 0 {
+			o.successor = q
 			o.signal()
 			return
 		}
@@ -224,24 +229,28 @@ func (s *sendQueues) holds(q *sendQueue) bool {
 	return q.hasSlot
 }
 
-// giveWay reports whether the stream of q, which has stalled, has to end for
-// another. Streams that share a slow link would end each other for ever, if
-// those that have given way counted.
-func (s *sendQueues) giveWay(q *sendQueue) bool {
+// giveWay reports whether the stream of q has to end now for a queue that waits:
+// because it has stalled, or because its receiver is working off a backlog.
+func (s *sendQueues) giveWay(q *sendQueue, stalled bool) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if q.hasSlot && q.heir == nil {
-		if i := slices.IndexFunc(s.waiting, func(o *sendQueue) bool { return !o.gaveWay }); i >= 0 {
-			s.bequeath(q, i)
-			q.gaveWay = true
-		}
+	backlog := q.written > 1 && time.Since(q.confirmedAt) < sendPatience
+	if !q.hasSlot || q.successor != nil || !stalled && !backlog {
+		return stalled && q.successor != nil
 	}
-	return q.heir != nil
+	i := slices.IndexFunc(s.waiting, func(o *sendQueue) bool { return time.Since(o.gaveWayAt) >= o.restraint })
+	if i < 0 {
+		return false
+	}
+	s.promise(q, i)
+	q.gaveWayAt = time.Now()
+	q.restraint = min(2*max(q.restraint, sendPatience), params.SendTimeout)
+	return true
 }
 
-// bequeath promises the slot of q to a queue that waits.
-func (s *sendQueues) bequeath(q *sendQueue, waiter int) {
-	q.heir = s.waiting[waiter]
+// promise reserves the slot of q for a queue that waits.
+func (s *sendQueues) promise(q *sendQueue, waiter int) {
+	q.successor = s.waiting[waiter]
 	s.waiting = slices.Delete(s.waiting, waiter, waiter+1)
 }
 
@@ -250,16 +259,16 @@ func (s *sendQueues) bequeath(q *sendQueue, waiter int) {
 func (s *sendQueues) leave(q *sendQueue) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if q.heir == nil && len(s.waiting) > 0 {
-		s.bequeath(q, 0)
+	if q.successor == nil && len(s.waiting) > 0 {
+		s.promise(q, 0)
 	}
-	if q.heir == nil {
+	if q.successor == nil {
 		s.taken--
 	} else {
-		q.heir.hasSlot = true
-		q.heir.signal()
+		q.successor.hasSlot = true
+		q.successor.signal()
 	}
-	q.hasSlot, q.heir, q.written = false, nil, 0
+	q.hasSlot, q.successor, q.written = false, nil, 0
 }
 
 // open returns the number of streams.

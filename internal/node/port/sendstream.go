@@ -41,8 +41,7 @@ const (
 	// sendPatience is the time without progress after which a stream gives way
 	// to a queue that waits.
 	sendPatience = time.Second
-	// fastRate is the number of bytes per second above which a stream is written
-	// in large parts.
+	// fastRate is the number of bytes per second above which a link is fast.
 	fastRate = 1 << 20
 	// sendDialTime is the maximum time to open a stream. It leaves time for
 	// two retransmissions of TCP.
@@ -57,6 +56,8 @@ var (
 	// ended early because of that.
 	errStuck   = fmt.Errorf("%w, the stream hangs", cause.ErrUnanswered)
 	errGaveWay = errors.New("swim: the stream made no progress and gave way to others")
+	// errStale reports a stream that a firewall may have forgotten while it was idle.
+	errStale = errors.New("swim: no receipt on a stream that was idle")
 )
 
 // Post queues a message for the stream to its receiver. It is dropped if call
@@ -80,8 +81,10 @@ func (p *Port) carry(q *sendQueue) {
 			pause = minPause
 		}
 		switch {
-		case err == nil, err == errGaveWay:
-		case worked && err != errStuck && cause.Of(err) == nil: // the member has closed it
+		case err == nil:
+		case err == errGaveWay:
+			p.failMessages(q, p.sends.list(q), err)
+		case worked && err != errStuck && cause.Of(err) == nil: // closed by the member, or stale
 		case cause.IsBusy(err):
 			if pause == maxBusyPause { // a packet may pass, and the caller has to learn why
 				p.failMessages(q, p.sends.list(q), err)
@@ -116,6 +119,7 @@ type sendStream struct {
 
 	receipts atomic.Int64
 	kept     atomic.Bool  // the member keeps it
+	resumed  atomic.Bool  // it was idle, and has had no receipt since
 	moved    atomic.Int64 // the elapsed time of its last progress
 
 	ended chan struct{} // closed when no more receipts are read
@@ -187,23 +191,29 @@ func (p *Port) dialMember(ctx context.Context, to string) (*conn, error) {
 	return conn, nil
 }
 
-// endIfStuck ends a stream that makes no progress for Limits.StreamTimeout. The
-// buffers of this host hide progress, so it adds the time that a slow link needs
-// to empty them.
+// endIfStuck ends a stream that makes no progress. The buffers of this host hide
+// progress, so it adds the time that a slow link needs to empty them.
 func (p *Port) endIfStuck(ctx context.Context, s *sendStream) {
-	timeout := p.cfg.StreamTimeout
 	var draining time.Duration
 	for support.Sleep(sendPatience, ctx.Done()) {
-		still := p.Elapsed() - time.Duration(s.moved.Load())
+		timeout, reason := p.cfg.StreamTimeout, errStuck
+		if s.resumed.Load() {
+			timeout, reason = sendPatience, errStale
+		}
+		most := memberTimeouts * p.cfg.StreamTimeout
+		if s.receipts.Load() > 0 { // a new connection may work, and needs time too
+			most -= p.cfg.StreamTimeout
+		}
+		still := s.still()
 		if still < timeout {
 			draining = 0
 		} else if draining == 0 {
 			draining = timeFor(p.sends.bufferedBytes(), minStreamRate).Truncate(sendPatience)
 		}
 		switch {
-		case still >= min(timeout+draining, memberTimeouts*timeout):
-			s.end(errStuck)
-		case still >= sendPatience && p.sends.giveWay(s.queue):
+		case still >= min(timeout+draining, most):
+			s.end(reason)
+		case p.sends.giveWay(s.queue, still >= sendPatience):
 			s.end(errGaveWay)
 		}
 	}
@@ -245,7 +255,7 @@ func (p *Port) writeMessages(ctx context.Context, s *sendStream) error {
 // rest waits while a stream is idle, and returns false if it has to end.
 func (p *Port) rest(s *sendStream, idle *time.Timer) (goesOn bool) {
 	if s.dialSlot {
-		offer := p.spare.add(s.end)
+		offer := p.spare.add(s.end, true)
 		defer func() {
 			s.dialSlot = p.spare.remove(offer)
 			goesOn = goesOn && s.dialSlot
@@ -273,12 +283,19 @@ func (p *Port) writeMessage(ctx context.Context, s *sendStream, m *wire.Message)
 		p.handler.Failed(Failure{Seq: m.Seq, Kind: protocol.User, Stream: true, Err: err})
 		return ctx.Err()
 	}
+	if s.sent > 0 && s.sent == s.receipts.Load() && s.still() > briefIdle {
+		s.touch()
+		s.resumed.Store(true)
+	}
 	err = p.sendFrame(s, frame)
 	s.sent++
 	return err
 }
 
 func (s *sendStream) touch() { s.moved.Store(int64(s.env.Elapsed())) }
+
+// still returns the time since the last progress.
+func (s *sendStream) still() time.Duration { return s.env.Elapsed() - time.Duration(s.moved.Load()) }
 
 // Write writes p in parts, to notice whether the peer takes them. That is no
 // progress while an earlier receipt is due: buffers take many short messages.
@@ -333,8 +350,9 @@ func (p *Port) takeReceipt(ctx context.Context, s *sendStream, in *Inbound) erro
 	if in.Msg.Kind != protocol.Receipt || !p.sends.confirm(s.queue, in.Msg.Seq) {
 		return cause.ErrUnanswered
 	}
-	s.receipts.Add(1)
+	s.resumed.Store(false)
 	s.touch()
+	s.receipts.Add(1)
 	_, err := p.submit(ctx, in)
 	return err
 }

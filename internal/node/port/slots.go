@@ -196,6 +196,9 @@ func (t *peerStreams) wake() {
 // takeSlot waits for a slot and returns whether s has got one.
 func (s *peerStream) takeSlot(closing <-chan struct{}) bool {
 	s.setStage(waiting)
+	if s.wasReplaced() { // nothing would free its slot
+		return false
+	}
 	if s.enter() == 0 {
 		return true
 	}
@@ -265,6 +268,9 @@ func (s *peerStream) setStage(next stage) {
 
 // deadline returns the time until which the peer has to move more bytes.
 func (s *peerStream) deadline() time.Time {
+	if s.idle {
+		return s.began.Add(s.silence)
+	}
 	rate := minStreamRate
 	if s.member {
 		rate = minMemberRate

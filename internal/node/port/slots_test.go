@@ -190,3 +190,16 @@ func TestWritesHaveToMakeHeadway(t *testing.T) {
 		}
 	})
 }
+
+// A stream can be replaced just after the last byte of its request.
+func TestReplacedStreamTakesNoSlot(t *testing.T) {
+	table := newPeerStreams(1, 1, arrivingPerSlot, new(atomic.Uint64))
+	end, _ := newPipe(t, "a")
+	s := table.admit(&conn{Conn: end, closers: newClosers()}, false)
+	table.replace(s)
+	s.takeSlot(nil)
+	s.release()
+	if table.inSlots != 0 {
+		t.Error("its slot is lost")
+	}
+}

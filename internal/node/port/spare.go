@@ -9,8 +9,8 @@ import (
 )
 
 // spareStreams has the streams that give their slot to any other stream that
-// finds no free slot, the oldest first: idle streams for messages, and streams
-// with a ping.
+// finds no free slot: first idle streams for messages, and then streams with a
+// ping, the oldest first.
 //
 // Most of the latter lead to members whose hosts have vanished: other members
 // respond within milliseconds. If half of a cluster vanishes where packets are
@@ -24,11 +24,15 @@ type spareStreams struct {
 type spareStream struct{ end context.CancelCauseFunc }
 
 // add adds a stream, which end ends with the reason.
-func (p *spareStreams) add(end context.CancelCauseFunc) *spareStream {
+func (p *spareStreams) add(end context.CancelCauseFunc, idle bool) *spareStream {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	s := &spareStream{end}
-	p.open = append(p.open, s)
+	if idle {
+		p.open = slices.Insert(p.open, 0, s)
+	} else {
+		p.open = append(p.open, s)
+	}
 	return s
 }
 
@@ -43,7 +47,7 @@ func (p *spareStreams) remove(s *spareStream) bool {
 	return i >= 0
 }
 
-// replace ends the oldest stream, and reports whether there was one. Its slot
+// replace ends the first stream, and reports whether there was one. Its slot
 // belongs to the caller.
 func (p *spareStreams) replace() bool {
 	p.mu.Lock()

@@ -3,7 +3,6 @@ package port
 import (
 	"context"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/swim-go/swim/internal/core/step"
@@ -141,7 +140,7 @@ func (p *Port) answer(ctx context.Context, s *peerStream, in *Inbound) (response
 }
 
 // withMessage decodes the message in a frame and calls use with it. A frame can
-// decode to hundreds of times its size, so only a few messages exist at the
+// decode to hundreds of times its size, so only a few are decoded at the
 // same time, however many streams are open.
 func (p *Port) withMessage(ctx context.Context, frame *frameReader, from step.Path, use func(*Inbound) error) error {
 	return p.decodeFrame(ctx, frame, from, nil, use)
@@ -155,23 +154,23 @@ func (p *Port) withPooledMessage(ctx context.Context, frame *frameReader, from s
 		}
 		in.Msg.Reset()
 		in.CanWait = false
-		p.messages.Put(in)
+		if cap(in.room) > longBytes { // a short frame can have a long message
+			in.room = nil
+		}
+		p.messages.put(in, len(in.packet))
 		return nil
 	})
 }
 
-func (p *Port) decodeFrame(ctx context.Context, frame *frameReader, from step.Path, pool *sync.Pool, use func(*Inbound) error) error {
+func (p *Port) decodeFrame(ctx context.Context, frame *frameReader, from step.Path, pool *sizedPool[Inbound], use func(*Inbound) error) error {
 	defer frame.free()
 	if err := p.beginCoding(ctx); err != nil {
 		return err
 	}
 	defer p.endCoding()
-	var in *Inbound
-	if pool != nil {
-		in, _ = pool.Get().(*Inbound)
-	}
-	if in == nil {
-		in = &Inbound{Reply: make(chan *wire.Message, 1)}
+	in := pool.get(frame.size)
+	if in.Reply == nil {
+		in.Reply = make(chan *wire.Message, 1)
 	}
 	in.From, in.packet = from, frame.appendTo(in.packet[:0])
 	if err := p.decode(in, in.packet, from.Addr, p.cfg.StreamBytes); err != nil {

@@ -15,10 +15,13 @@ import (
 // only when it has all of it whether the sender has the key. So all frames that
 // are not opened yet share one budget.
 //
-// A frame pays as its bytes arrive, but only while the rest of it would fit too.
-// So some frame can always finish. The others wait, which slows their senders,
-// and get room for their whole rest in turn. A frame that waits takes the room
-// of frames that have stalled, and of unknown hosts that hold more than its own.
+// A frame pays as its bytes arrive, while all of it would fit into half of the
+// budget. Otherwise it waits, which slows its sender, until it gets room for its
+// whole rest. So some frame can always finish. The last fifth is for frames that
+// have arrived fast so far, so that slow members do not delay the others.
+//
+// A frame that waits takes the room of frames that have stalled, and of unknown
+// hosts that hold more than its own.
 
 const (
 	// minUnopenedBytes is the least budget. It is larger if one frame of the
@@ -52,6 +55,8 @@ type claim struct {
 	paid, unpaid int           // bytes
 	stallsAt     time.Time     // unless more bytes arrive
 	turn         chan struct{} // while it waits; closed when that ends
+	began        time.Time
+	fast         bool // until it had to wait
 	complete     bool
 	evicted      bool
 }
@@ -68,7 +73,8 @@ func (u *unopened) begin(c *claim, bytes int) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	c.unpaid, c.complete = bytes, false
-	c.stallsAt = time.Now().Add(stallTime)
+	c.began = time.Now()
+	c.stallsAt = c.began.Add(stallTime)
 	u.claims[c] = struct{}{}
 }
 
@@ -97,12 +103,13 @@ func (u *unopened) tryPay(c *claim, bytes int) (turn <-chan struct{}, err error)
 	if c.evicted {
 		return nil, cause.ErrCrowded
 	}
-	if c.turn == nil && u.fits(c) {
+	if c.turn == nil && (c.unpaid == 0 || u.total+c.unpaid <= u.most/2) {
 		u.charge(c, min(bytes, c.unpaid))
 		return nil, nil
 	}
 	if c.turn == nil {
 		c.turn = make(chan struct{})
+		c.fast = time.Since(c.began) <= timeFor(chunkBytes+c.paid, fastRate)
 		u.waiting = append(u.waiting, c)
 	}
 	for !u.fits(c) {
@@ -120,7 +127,13 @@ func (u *unopened) tryPay(c *claim, bytes int) (turn <-chan struct{}, err error)
 	return c.turn, nil
 }
 
-func (u *unopened) fits(c *claim) bool { return u.total+c.unpaid <= u.most }
+func (u *unopened) fits(c *claim) bool {
+	most := u.most
+	if !c.fast {
+		most -= most / 5
+	}
+	return u.total+c.unpaid <= most
+}
 
 // victim returns the claim that has to give way to c, or nil. Of several, it is
 // one of the host with the most bytes. None gives way to a host that holds more

@@ -8,7 +8,6 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/swim-go/swim"
@@ -56,10 +55,10 @@ func virtual(roundTrip time.Duration, trial func(*testing.T, side, *Network) fig
 			n.memory.SetFaults(transport.Faults{MinDelay: roundTrip / 2, MaxDelay: roundTrip / 2})
 			results = trial(t, start, n)
 		}
-		// synctest needs a testing.T. RunTests would repeat it with -count.
+		// Virtual needs a testing.T. RunTests would repeat it with -count.
 		var once sync.Once
 		test := testing.InternalTest{Name: "trial", F: func(t *testing.T) {
-			once.Do(func() { synctest.Test(t, bubble) })
+			once.Do(func() { testenv.Virtual(t, bubble) })
 		}}
 		all := func(string, string) (bool, error) { return true, nil }
 		if b.N == 1 && !testing.RunTests(all, []testing.InternalTest{test}) {

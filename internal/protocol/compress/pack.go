@@ -32,9 +32,6 @@ const (
 // Compress returns the compressed form of an encoded message, or the message
 // itself if compression saves less than a tenth. The result uses the memory of
 // message. Compress does not allocate in the steady state.
-//
-// Both forms pass over random data at gigabytes a second, and each finds
-// repetitions in it that the other form or an estimate misses.
 func (c *Compressor) Compress(message []byte) []byte {
 	if len(message) < minPlainBytes || len(message) > maxPlainBytes {
 		return message
@@ -46,13 +43,37 @@ func (c *Compressor) Compress(message []byte) []byte {
 	s := pool.Get().(*scratch)
 	defer pool.Put(s)
 	f := formZstd
-	if len(message) < zstdBytes || !s.zstd(&c.encoders, message) {
+	if len(message) < zstdBytes || isLongNoise(message) || !s.zstd(&c.encoders, message) {
 		f = formS2
 		if !s.s2(message) {
 			return message
 		}
 	}
 	return append(append(message[:0], marker, byte(f)), s.buf...)
+}
+
+// isLongNoise reports whether a message is long, and a sample of it has all values
+// of a byte about equally often, as compressed and encrypted data has. Only
+// repetitions can shorten it, and S2 finds most in a quarter of the time of zstd.
+func isLongNoise(message []byte) bool {
+	const (
+		samples     = 1024
+		randomPairs = samples * samples / 2 / 256 // of equal bytes
+	)
+	if len(message) < longBytes {
+		return false
+	}
+	var counts [256]int
+	pairs := 0
+	// Runs of bytes: single ones could all fall into one field of a table.
+	const run = 64
+	for part := range slices.Chunk(message, len(message)/(samples/run)+1) {
+		for _, b := range part[:run] {
+			pairs += counts[b]
+			counts[b]++
+		}
+	}
+	return pairs < randomPairs*5/4
 }
 
 // worthwhile reports whether compression saves enough, and whether the receiver

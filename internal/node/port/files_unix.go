@@ -15,3 +15,16 @@ func maxFiles() int {
 	}
 	return int(min(limit.Cur, math.MaxInt32))
 }
+
+// filesAreScarce reports whether the process had used up half of its files when a
+// stream was opened. A new file gets the lowest free number.
+func filesAreScarce(c *conn) (scarce bool) {
+	socket := socketOf(c.Conn)
+	if socket == nil {
+		return false
+	}
+	if raw, err := socket.SyscallConn(); err == nil {
+		_ = raw.Control(func(fd uintptr) { scarce = int(fd) >= maxFiles()/2 })
+	}
+	return scarce
+}

@@ -36,12 +36,12 @@ const (
 // If none is idle, it uses the reserve until one is; so senders take turns. It
 // returns false if that is full too.
 func (s *peerStream) keep() bool {
+	if s.kept {
+		return true
+	}
 	t := s.all
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if _, ok := t.kept[s]; ok {
-		return true
-	}
 	if !t.roomToKeep() {
 		return false
 	}
@@ -51,6 +51,7 @@ func (s *peerStream) keep() bool {
 		t.kept = make(map[*peerStream]struct{})
 	}
 	t.kept[s] = struct{}{}
+	s.kept, s.brief = true, filesAreScarce(s.conn)
 	return true
 }
 
@@ -89,7 +90,7 @@ func (p *Port) takeMessage(ctx context.Context, s *peerStream, in *Inbound) (*wi
 	var waiting context.Context
 	for {
 		receipt, err := p.submit(ctx, in)
-		if receipt != nil && isTaken(receipt) && s.keep() {
+		if receipt != nil && isTaken(receipt) && s.keep() && !s.brief {
 			*protocol.ReceiptStatus(receipt) = protocol.StreamKept
 		}
 		if !errors.Is(err, cause.ErrSlowDelegate) {

@@ -107,7 +107,7 @@ func (p *Port) accept(in *Inbound, packet []byte) bool {
 		return false
 	}
 	if payer.Member && !p.rates.allowMember(now, payer, in.Msg.Kind) {
-		p.warnOfRate(now, from)
+		p.warnOfRate(now, in)
 		return false
 	}
 	if p.layers.Guest != nil && in.Msg.Kind == protocol.Ack && len(in.Msg.Payload) == 0 {

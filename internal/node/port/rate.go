@@ -1,6 +1,7 @@
 package port
 
 import (
+	"fmt"
 	"strings"
 	"time"
 
@@ -120,12 +121,13 @@ func (r *rateLimits) allowMember(now time.Duration, a directory.Account, kind ui
 const rateWarningPause = time.Minute
 
 // warnOfRate logs that a member's packets are dropped. Only the reader calls it.
-func (p *Port) warnOfRate(now time.Duration, from string) {
+func (p *Port) warnOfRate(now time.Duration, in *Inbound) {
 	if now < p.rates.quietUntil {
 		return
 	}
 	p.rates.quietUntil = now + rateWarningPause
-	p.Log.Warn("dropping packets of a member that exceeds its rate", "from", strings.Clone(from), "rate", p.cfg.Rates.Member,
+	p.Log.Warn("dropping packets of a member that exceeds its rate",
+		"member", fmt.Sprintf("%.64s", support.Printable(in.Msg.Sender.Name)), "from", strings.Clone(in.From.Addr), "rate", p.cfg.Rates.Member,
 		"remedy", "raise Limits.MemberRate on this node, or send fewer packets")
 }
 

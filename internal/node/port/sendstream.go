@@ -33,7 +33,8 @@ const (
 	// keepIdle is the time for which a kept stream waits for another message, but
 	// at most half of Limits.StreamTimeout, after which the member closes it.
 	keepIdle = 5 * time.Second
-	// briefIdle is that time for a stream that the member does not keep.
+	// briefIdle is that time for a stream that the member does not keep, or if
+	// files are scarce.
 	briefIdle = 100 * time.Millisecond
 	// sendTurn is the time for which a new stream takes messages although other
 	// queues wait for its slot.
@@ -116,6 +117,7 @@ type sendStream struct {
 
 	sent     int64 // the number of messages that are written
 	dialSlot bool  // it holds a slot in Port.dialing
+	brief    bool  // it must not be idle for long
 
 	receipts atomic.Int64
 	kept     atomic.Bool  // the member keeps it
@@ -148,6 +150,7 @@ func (p *Port) sendOver(q *sendQueue) (worked bool, err error) {
 	if s.conn, err = p.dialMember(ctx, q.to); err != nil {
 		return false, cmp.Or(context.Cause(ctx), err)
 	}
+	s.brief = filesAreScarce(s.conn)
 	closeConn := closeWith(ctx, s.conn)
 	go func() {
 		defer close(s.ended)
@@ -261,7 +264,7 @@ func (p *Port) rest(s *sendStream, idle *time.Timer) (goesOn bool) {
 			goesOn = goesOn && s.dialSlot
 		}()
 	}
-	if s.kept.Load() {
+	if s.kept.Load() && !s.brief {
 		idle.Reset(min(keepIdle, p.cfg.StreamTimeout/2))
 	} else {
 		idle.Reset(briefIdle)

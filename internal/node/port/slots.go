@@ -81,6 +81,8 @@ type peerStream struct {
 	silence time.Duration // the longest time without a byte, if it is not 0
 	gaveWay chan struct{} // closed when replaced is set
 	watcher string        // the name of the peer if it watches this node: then the stream stays open
+	kept    bool          // see keep
+	brief   bool          // its sender is not told that it is kept, and so closes it soon
 
 	// Guarded by all.mu.
 	stage    stage

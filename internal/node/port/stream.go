@@ -121,8 +121,7 @@ func (p *Port) respond(ctx context.Context, s *peerStream, from step.Path, frame
 	if watched {
 		s.watcher = sender
 	}
-	kept = response.Kind == protocol.Receipt && *protocol.ReceiptStatus(response) == protocol.StreamKept
-	return kept, p.writeFrame(s, message)
+	return s.kept, p.writeFrame(s, message)
 }
 
 // answer returns the response to a request, or why there is none if the peer has

@@ -31,6 +31,7 @@ type sendQueue struct {
 
 	hasSlot   bool
 	successor *sendQueue // gets the slot; no message is written any more
+	unwanted  bool       // the same without a successor
 	// A queue that has had to give up its slot waits for some time before it takes
 	// that of another. Otherwise streams on a slow link could end each other for
 	// ever. The time doubles until a receipt comes.
@@ -111,7 +112,7 @@ func (s *sendQueues) next(q *sendQueue, m *wire.Message, hadTurn, old bool) task
 	defer s.mu.Unlock()
 	q.dropEnded()
 	wanted := len(s.waiting) > 0
-	ends := old || q.successor != nil
+	ends := old || q.unwanted || q.successor != nil
 	switch {
 	case !ends && !(hadTurn && wanted) && q.written < min(len(q.messages), params.MaxUnconfirmed):
 		*m = q.messages[q.written].msg
@@ -211,16 +212,33 @@ func (s *sendQueues) request(q *sendQueue) {
 		q.hasSlot = true
 		return
 	}
-	// Any idle stream gives way. The one that was idle for longest would be the
-	// next one needed by a caller that goes round the members.
-	for _, o := range s.byAddr {
-		if o.hasSlot && o.successor == nil && len(o.messages) == 0 {
-			o.successor = q
-			o.signal()
-			return
-		}
+	if o := s.anyIdle(); o != nil {
+		o.successor = q
+		o.signal()
+		return
 	}
 	s.waiting = append(s.waiting, q)
+}
+
+// anyIdle returns a queue whose stream is idle, or nil. The one that was idle for
+// longest would be the next one needed by a caller that goes round the members.
+func (s *sendQueues) anyIdle() *sendQueue {
+	for _, q := range s.byAddr {
+		if q.hasSlot && q.successor == nil && !q.unwanted && len(q.messages) == 0 {
+			return q
+		}
+	}
+	return nil
+}
+
+// freeFile ends an idle stream, if there is one.
+func (s *sendQueues) freeFile() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if q := s.anyIdle(); q != nil {
+		q.unwanted = true
+		q.signal()
+	}
 }
 
 func (s *sendQueues) holds(q *sendQueue) bool {
@@ -268,7 +286,8 @@ func (s *sendQueues) leave(q *sendQueue) {
 		q.successor.hasSlot = true
 		q.successor.signal()
 	}
-	q.hasSlot, q.successor, q.written = false, nil, 0
+	q.hasSlot, q.unwanted, q.successor = false, false, nil
+	q.written = 0
 }
 
 // open returns the number of streams.

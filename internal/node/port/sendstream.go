@@ -86,6 +86,9 @@ func (p *Port) carry(q *sendQueue) {
 		case err == errGaveWay:
 			p.failMessages(q, p.sends.list(q), err)
 		case worked && err != errStuck && cause.Of(err) == nil: // closed by the member, or stale
+		case cause.IsShortage(err):
+			p.sends.freeFile()
+			fallthrough
 		case cause.IsBusy(err):
 			if pause == maxBusyPause { // a packet may pass, and the caller has to learn why
 				p.failMessages(q, p.sends.list(q), err)

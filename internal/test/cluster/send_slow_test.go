@@ -4,11 +4,13 @@ import (
 	"context"
 	"net"
 	"sync/atomic"
+	"syscall"
 	"testing"
 	"time"
 
 	"github.com/swim-go/swim"
 	"github.com/swim-go/swim/internal/test/testenv"
+	"github.com/swim-go/swim/transport"
 )
 
 // forgotten is a stream whose writes a firewall drops from some time on.
@@ -120,5 +122,30 @@ func TestKeptStreamHasToFinishItsFrame(t *testing.T) {
 		if slow := c.Nodes[1].Stats().Drops.StreamsSlow; slow != 1 {
 			t.Errorf("%d streams were too slow, want 1", slow)
 		}
+	})
+}
+
+// oneFile is a transport that has a file descriptor for one outgoing stream.
+type oneFile struct {
+	*transport.Memory
+	used *atomic.Bool
+}
+
+func (o oneFile) DialStream(ctx context.Context, to string) (net.Conn, error) {
+	if o.used.Swap(true) {
+		return nil, syscall.EMFILE
+	}
+	c, err := o.Memory.DialStream(ctx, to)
+	return lingering{c, func() { o.used.Store(false) }}, err
+}
+
+func TestIdleStreamGivesUpItsFile(t *testing.T) {
+	underLoad(t, 3, func(i int, cfg *swim.Config) {
+		cfg.Timing.DisableCrashDetection = true
+		if i == 0 {
+			cfg.Transport = oneFile{cfg.Transport.(dialCounter).Memory, new(atomic.Bool)}
+		}
+	}, func(t *testing.T, c *loaded) {
+		c.others(50*time.Millisecond, func(i int) time.Duration { return c.send(0, i, make([]byte, 4000), 10, 50*time.Millisecond) })
 	})
 }

@@ -20,6 +20,7 @@ type bounds struct {
 	pairLimit, pairLimitSlow time.Duration
 	metaLimit                time.Duration
 	deliveryLimit            time.Duration // for a broadcast or a message in a calm cluster
+	promptLimit              time.Duration // for a message without faults
 	// agreeLimit is the time for the views to agree, after the last step and
 	// after the last delayed return.
 	agreeLimit  time.Duration
@@ -34,6 +35,9 @@ type bounds struct {
 
 // All presets share these values of Timing.
 const pauseGrace, forgetAfter = 5 * time.Second, time.Hour
+
+// promptTrips is the maximum number of round trips of a message without faults.
+const promptTrips = 3
 
 // minLeap is the shortest step of a clock that ends the pending calls of Send.
 const minLeap = 30 * time.Minute
@@ -58,13 +62,18 @@ func (l layers) bounds() bounds {
 		b.usableDelay /= 5
 		b.idleLimit *= 5
 	}
+	roundTrip := 2 * (b.latency + goodDelay)
+	b.promptLimit = promptTrips * roundTrip
+	if l["transport"] == "tls" { // the handshake
+		b.promptLimit += roundTrip
+	}
 	if l["transport"] == "packets" { // the grace needs a stream that the host accepts
 		b.pauseLimit = min(pauseGrace, b.majorityLimit/10)
 	}
 	return b
 }
 
-// bounds returns the figures for the layers and the PauseGrace of a plan.
+// bounds returns the figures for the layers and the settings of a plan.
 func (p *plan) bounds() bounds {
 	var cfg swim.Config
 	for _, setting := range p.settings {
@@ -72,5 +81,8 @@ func (p *plan) bounds() bounds {
 	}
 	b, longer := p.layers.bounds(), max(cfg.Timing.PauseGrace-pauseGrace, 0)
 	b.pairLimit, b.pairLimitSlow = b.pairLimit+longer, b.pairLimitSlow+longer
+	if cfg.Limits.Streams > 0 { // the members take turns
+		b.promptLimit = b.deliveryLimit
+	}
 	return b
 }

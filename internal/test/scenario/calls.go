@@ -30,8 +30,9 @@ func (r *run) call(p *process, s *step) {
 		c := r.begin(p, "Ask", s.n)
 		answers := p.queries.Ask(ctx, "echo", c.payload())
 		r.background.Go(func() {
-			all := slices.Collect(answers)
-			r.locked(func() { c.answers = all })
+			for a := range answers {
+				r.locked(func() { c.answers = append(c.answers, answer{a, r.now()}) })
+			}
 			r.finish(c, nil)
 		})
 	case join:
@@ -99,6 +100,9 @@ func (c *call) payload() []byte {
 	binary.BigEndian.PutUint32(p, uint32(c.id))
 	return p
 }
+
+// callWith returns the call that has sent a payload. The caller holds r.mu.
+func (r *run) callWith(payload []byte) *call { return r.calls[binary.BigEndian.Uint32(payload)] }
 
 // meta returns metadata that sorts after that of earlier calls.
 func (c *call) meta() string {

@@ -16,7 +16,7 @@
 // and the bounds are for up to four. Four members look at their seeds in each
 // SeedInterval, so a seed that few of them have takes longer.
 //
-// Random plans have 2 to 40 nodes and faults of up to 2 minutes, 10 with WAN.
+// Most plans have 2 to 40 nodes. Faults last up to 2 minutes, 10 with WAN.
 // Streams stall but lose no data, and no two processes share a name or an
 // address at the same time. All nodes have the default layers and
 // preset, or those that the header names, such as transport=tls timing=wan.
@@ -26,9 +26,14 @@
 // also have dismissals, and those from 2,000,000 on draw their layers. From
 // 2,000,000,000 on, all processes stop and start again, with snapshots or seeds,
 // late addresses and clocks that step; a TMPDIR in memory speeds those up. From
-// 10,000,000,000 on, plans of both kinds also publish data in registries. These
-// flags list the seeds that break each promise, shrink the plan of one, and
-// print all that happens in a plan:
+// 10,000,000,000 on, plans of both kinds also publish data in registries.
+//
+// From 20,000,000,000 on, plans have load: steady messages from one node to all
+// and from all to one, beside broadcasts, queries, metadata and registry writes.
+// Half of these plans have no fault, and every 200th has 100 nodes.
+//
+// These flags list the seeds that break each promise, shrink the plan of one,
+// and print all that happens in a plan:
 //
 //	-run TestHunt -seed 1 -seeds 20000 -timeout 0
 //	-run TestRandom -seed 17 -promise majority-ends

@@ -14,7 +14,7 @@ const (
 	faultSpan = 40 * time.Second
 	// longestFault is the maximum duration of a fault.
 	longestFault = 120 * time.Second
-	// maxNodes is the maximum number of places.
+	// maxNodes is the maximum number of places, except for hugeNodes.
 	maxNodes = 40
 	// firstLayeredSeed is the first seed whose plan draws its layers. The seeds
 	// below it keep their plans, which are on record.
@@ -30,6 +30,9 @@ type generator struct {
 // generate returns the plan of a seed.
 func generate(seed uint64) plan {
 	g := generator{Rand: rand.New(rand.NewPCG(seed, 22)), plan: plan{seed: seed}}
+	if seed >= firstLoadSeed {
+		return g.loaded()
+	}
 	if seed >= firstPublishingSeed {
 		return g.publishing()
 	}

@@ -65,6 +65,7 @@ type record struct {
 	heard     []receipt // broadcasts
 	missed    map[*record]int
 	messages  []receipt
+	questions []receipt // without from
 	published
 
 	// At the end, if it still ran:
@@ -96,8 +97,14 @@ type call struct {
 	after   *call   // the Send that returned before this one began
 	bytes   int
 	err     error
-	answers []query.Answer
+	answers []answer
 	leap    time.Duration // by which the caller's clock stepped forward meanwhile
+}
+
+// answer is a result of Ask, with the time of its arrival.
+type answer struct {
+	query.Answer
+	at time.Duration
 }
 
 // phase is a time without a change of the links or the processes.

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/swim-go/swim"
-	"github.com/swim-go/swim/query"
 )
 
 // smallPayload is the maximum size of a payload that needs no stream.
@@ -171,7 +170,7 @@ func sendSucceeds(h *history) string {
 
 func queryIsAnswered(h *history) string {
 	for _, c := range h.callsOf("Ask") {
-		answers := make(map[string]query.Answer)
+		answers := make(map[string]answer)
 		for _, a := range c.answers {
 			if _, twice := answers[a.From.Name]; twice || a.Err == nil && !bytes.Equal(a.Payload, c.payload()) {
 				return fmt.Sprintf("the %v yields a second or a wrong answer of %s", c, a.From.Name)

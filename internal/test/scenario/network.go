@@ -129,10 +129,13 @@ func (n *network) setDelay(a, b *host) {
 	n.memory.SetLinkFaults(a.addr, b.addr, n.delayed(n.links[a.place][b.place].delay))
 }
 
+// goodDelay is the maximum delay of a good link, in addition to its latency.
+const goodDelay = time.Millisecond
+
 // delayed returns the faults of a link with the delay d, or 0 for a good link.
 func (n *network) delayed(d time.Duration) transport.Faults {
 	if d == 0 {
-		return transport.Faults{MinDelay: n.latency + 100*time.Microsecond, MaxDelay: n.latency + time.Millisecond}
+		return transport.Faults{MinDelay: n.latency + 100*time.Microsecond, MaxDelay: n.latency + goodDelay}
 	}
 	return transport.Faults{MinDelay: n.latency + d/2, MaxDelay: n.latency + d, Duplicate: 0.05}
 }

@@ -2,7 +2,6 @@ package scenario
 
 import (
 	"context"
-	"encoding/binary"
 	"fmt"
 	"log/slog"
 	"slices"
@@ -77,7 +76,10 @@ func (r *run) start(at int, s *step) *process {
 	testhook.Next.Store(p.machine)
 	defer testhook.Next.Store(nil)
 	delegate := r.nest(p, r.delegate(p))
-	p.queries.Handle("echo", func(_ context.Context, _ swim.Member, payload []byte) ([]byte, error) { return payload, nil })
+	p.queries.Handle("echo", func(_ context.Context, _ swim.Member, payload []byte) ([]byte, error) {
+		r.locked(func() { p.questions = append(p.questions, receipt{call: r.callWith(payload), at: r.now()}) })
+		return payload, nil
+	})
 	cfg := swim.Config{Name: p.name, Delegate: delegate, Logger: r.logger(p), Snapshot: p.snapshot}
 	switch {
 	case r.plan.discover:
@@ -221,7 +223,7 @@ func (r *run) delegate(p *process) swim.Delegate {
 	}
 	receive := func(list *[]receipt, from swim.Member, payload []byte) {
 		callback(func() {
-			*list = append(*list, receipt{r.calls[binary.BigEndian.Uint32(payload)], r.now(), r.find(from)})
+			*list = append(*list, receipt{r.callWith(payload), r.now(), r.find(from)})
 		})
 	}
 	return swim.DelegateFuncs{

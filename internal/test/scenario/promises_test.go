@@ -97,6 +97,10 @@ var bugs = []bug{
 	{promise: "send-succeeds", plan: "nodes=2; 4s clock a=1 n=7200; 4s send a=1 b=0", falsify: unconfirmed},
 	{promise: "send-succeeds", plan: "nodes=2; 4s send a=1 b=0; 4s clock a=1 n=1700", falsify: unconfirmed},
 	{promise: "send-succeeds", plan: "nodes=2; 4s send a=1 b=0; 4s clock a=0 n=7200", falsify: unconfirmed},
+	{promise: "send-is-prompt", plan: talking, falsify: lateSend(10 * time.Millisecond)},
+	{promise: "send-is-prompt", plan: "nodes=3; 1s vanish a=2; 1s send a=0 b=1", falsify: lateSend(10 * time.Millisecond)},
+	{promise: "send-is-prompt", plan: "nodes=12; 1s send a=0 b=1- n=4000", configure: func(_ int, cfg *swim.Config) { cfg.Limits.Streams = 4 }},
+	{promise: "answer-is-prompt", plan: talking, falsify: func(h *history) { h.callsOf("Ask")[0].answers[2].at += 10 * time.Millisecond }},
 	{promise: "query-is-answered", plan: talking, configure: delegated(func(d *faulty) { d.messages = 0 })},
 	{promise: "registry-one-writer", plan: publishing, falsify: func(h *history) { lastOf(h).table = h.processes[1].states[0] }},
 	{promise: "registry-is-local", plan: publishing, falsify: func(h *history) { h.processes[0].writes[1].read = h.processes[0].states[0] }},
@@ -143,6 +147,10 @@ func TestPlantedBugsAreFound(t *testing.T) {
 }
 
 func unconfirmed(h *history) { h.callsOf("Send")[0].err = swim.ErrUnconfirmed }
+
+func lateSend(by time.Duration) func(*history) {
+	return func(h *history) { h.callsOf("Send")[0].span.to += by }
+}
 
 func slowProbes(_ int, cfg *swim.Config) { cfg.Timing.ProbeInterval = 15 * time.Second }
 
@@ -254,12 +262,12 @@ func TestPlansAreAsDescribed(t *testing.T) {
 	const seeds = 1000
 	seen, large := make(map[kind]bool), 0
 	for i := range uint64(seeds) {
-		seed := i + [...]uint64{0, firstDismissingSeed, firstLayeredSeed, firstColdSeed, firstPublishingSeed}[i%5]
+		seed := i + [...]uint64{0, firstDismissingSeed, firstLayeredSeed, firstColdSeed, firstPublishingSeed, firstLoadSeed}[i%6]
 		p := generate(seed)
 		if back, err := parse(p.String()); err != nil || !reflect.DeepEqual(back, generate(seed)) {
 			t.Fatalf("%v\nis read as\n%v: %v", p, back, err)
 		}
-		if p.nodes < 2 || p.places > 40 {
+		if p.nodes < 2 || p.places > 40 && (seed < firstLoadSeed || p.places != 100) {
 			t.Errorf("seed %d has %d nodes and %d places", seed, p.nodes, p.places)
 		}
 		if p.nodes > 10 {

@@ -73,6 +73,8 @@ func TestRandom(t *testing.T) {
 			seeds = append(seeds, firstColdSeed+i/3)
 		} else if i%2 == 0 {
 			seeds = append(seeds, firstPublishingSeed+i/6)
+		} else {
+			seeds = append(seeds, firstLoadSeed+i/6)
 		}
 	}
 	if *seedFlag != 0 {
@@ -127,8 +129,12 @@ func TestHunt(t *testing.T) {
 		}
 		return
 	}
-	if *leastFlag > min(*mostFlag, maxNodes) || *mostFlag < 2 {
-		t.Fatalf("-least %d -most %d: plans have 2 to %d nodes", *leastFlag, *mostFlag, maxNodes)
+	largest := maxNodes
+	if first >= firstLoadSeed {
+		largest = hugeNodes
+	}
+	if *leastFlag > min(*mostFlag, largest) || *mostFlag < 2 {
+		t.Fatalf("-least %d -most %d: these plans have 2 to %d nodes", *leastFlag, *mostFlag, largest)
 	}
 	for seed := first; seed < end; seed++ {
 		if !isHunted(seed) {

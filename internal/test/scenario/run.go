@@ -242,6 +242,10 @@ func (r *run) observeUntil(end time.Duration) {
 // than a probe.
 const statsEvery = 4
 
+// tablesEvery is the number of samples for one reading of the registries among
+// hugeNodes, where each reading covers 10,000 tables.
+const tablesEvery = 16
+
 func (r *run) sample() {
 	r.samples++
 	now := r.now()
@@ -249,7 +253,9 @@ func (r *run) sample() {
 		if p.pausedBy > 0 {
 			continue
 		}
-		r.readTables(p)
+		if r.size < hugeNodes || r.samples%tablesEvery == 0 {
+			r.readTables(p)
+		}
 		if p.node.Majority(r.size) {
 			p.majority = append(p.majority, now)
 		}

@@ -8,8 +8,10 @@ import (
 
 // bounds has the figures of the promises that depend on the layers.
 type bounds struct {
-	period  time.Duration // the probe interval, or a second if that is shorter
-	latency time.Duration // of each link, in addition to its faults
+	period     time.Duration // the probe interval, or a second if that is shorter
+	latency    time.Duration // of each link, in addition to its faults
+	roundTrip  time.Duration // the longest over a good link
+	takesTurns bool          // the receivers of a node share a few streams
 
 	majorityLimit time.Duration
 	pauseLimit    time.Duration
@@ -36,8 +38,15 @@ type bounds struct {
 // All presets share these values of Timing.
 const pauseGrace, forgetAfter = 5 * time.Second, time.Hour
 
-// promptTrips is the maximum number of round trips of a message without faults.
-const promptTrips = 3
+const (
+	// promptTrips is the maximum number of round trips of a message: to finish an
+	// old connection, to open the next one, and for the message itself.
+	promptTrips = 3
+	// keepTime is the minimum time for which a new connection takes messages.
+	keepTime = 4 * time.Second
+	// turnTime replaces keepTime while other receivers wait for a stream.
+	turnTime = 5 * time.Millisecond
+)
 
 // minLeap is the shortest step of a clock that ends the pending calls of Send.
 const minLeap = 30 * time.Minute
@@ -62,10 +71,10 @@ func (l layers) bounds() bounds {
 		b.usableDelay /= 5
 		b.idleLimit *= 5
 	}
-	roundTrip := 2 * (b.latency + goodDelay)
-	b.promptLimit = promptTrips * roundTrip
+	b.roundTrip = 2 * (b.latency + goodDelay)
+	b.promptLimit = promptTrips * b.roundTrip
 	if l["transport"] == "tls" { // the handshake
-		b.promptLimit += roundTrip
+		b.promptLimit += b.roundTrip
 	}
 	if l["transport"] == "packets" { // the grace needs a stream that the host accepts
 		b.pauseLimit = min(pauseGrace, b.majorityLimit/10)
@@ -81,8 +90,9 @@ func (p *plan) bounds() bounds {
 	}
 	b, longer := p.layers.bounds(), max(cfg.Timing.PauseGrace-pauseGrace, 0)
 	b.pairLimit, b.pairLimitSlow = b.pairLimit+longer, b.pairLimitSlow+longer
-	if cfg.Limits.Streams > 0 { // the members take turns
-		b.promptLimit = b.deliveryLimit
+	if cfg.Limits.Streams > 0 {
+		b.takesTurns = true
+		b.promptLimit = time.Duration(p.places) * (b.promptLimit + turnTime)
 	}
 	return b
 }

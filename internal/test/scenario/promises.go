@@ -35,6 +35,7 @@ var promises = []promise{
 	{"send-nil-is-delivered", sendNilIsDelivered},
 	{"send-succeeds", sendSucceeds},
 	{"send-is-prompt", sendIsPrompt},
+	{"send-keeps-connection", sendKeepsConnection},
 	{"query-is-answered", queryIsAnswered},
 	{"answer-is-prompt", answerIsPrompt},
 	{"registry-one-writer", registryOneWriter},

@@ -97,9 +97,11 @@ var bugs = []bug{
 	{promise: "send-succeeds", plan: "nodes=2; 4s clock a=1 n=7200; 4s send a=1 b=0", falsify: unconfirmed},
 	{promise: "send-succeeds", plan: "nodes=2; 4s send a=1 b=0; 4s clock a=1 n=1700", falsify: unconfirmed},
 	{promise: "send-succeeds", plan: "nodes=2; 4s send a=1 b=0; 4s clock a=0 n=7200", falsify: unconfirmed},
-	{promise: "send-is-prompt", plan: talking, falsify: lateSend(10 * time.Millisecond)},
-	{promise: "send-is-prompt", plan: "nodes=3; 1s vanish a=2; 1s send a=0 b=1", falsify: lateSend(10 * time.Millisecond)},
+	{promise: "send-is-prompt", plan: talking, falsify: lateSends(10 * time.Millisecond)},
+	{promise: "send-is-prompt", plan: "nodes=3; 1s vanish a=2; 1s send a=0 b=1", falsify: lateSends(10 * time.Millisecond)},
 	{promise: "send-is-prompt", plan: "nodes=12; 1s send a=0 b=1- n=4000", configure: func(_ int, cfg *swim.Config) { cfg.Limits.Streams = 4 }},
+	{promise: "send-is-prompt", plan: "nodes=3 Limits.Streams=4; 1s send a=0 b=1-", falsify: lateSends(50 * time.Millisecond)},
+	{promise: "send-keeps-connection", plan: "nodes=2; 1s send a=0 b=1 for=3s every=3s", falsify: lateSends(2 * time.Millisecond)},
 	{promise: "answer-is-prompt", plan: talking, falsify: func(h *history) { h.callsOf("Ask")[0].answers[2].at += 10 * time.Millisecond }},
 	{promise: "query-is-answered", plan: talking, configure: delegated(func(d *faulty) { d.messages = 0 })},
 	{promise: "registry-one-writer", plan: publishing, falsify: func(h *history) { lastOf(h).table = h.processes[1].states[0] }},
@@ -148,8 +150,12 @@ func TestPlantedBugsAreFound(t *testing.T) {
 
 func unconfirmed(h *history) { h.callsOf("Send")[0].err = swim.ErrUnconfirmed }
 
-func lateSend(by time.Duration) func(*history) {
-	return func(h *history) { h.callsOf("Send")[0].span.to += by }
+func lateSends(by time.Duration) func(*history) {
+	return func(h *history) {
+		for _, c := range h.callsOf("Send") {
+			c.span.to += by
+		}
+	}
 }
 
 func slowProbes(_ int, cfg *swim.Config) { cfg.Timing.ProbeInterval = 15 * time.Second }

@@ -12,8 +12,8 @@ const (
 	// One of hugeEvery seeds with load has hugeNodes nodes. Such a plan takes
 	// seconds, so their number in a hunt is not left to chance.
 	hugeNodes, hugeEvery = 100, 200
-	// loadSends is the maximum number of sends in a step of load, each of
-	// sendsInRow messages.
+	// loadSends is the approximate maximum number of sends in a step of load,
+	// each of sendsInRow messages.
 	loadSends = 400
 )
 
@@ -40,6 +40,13 @@ func (g *generator) loaded() plan {
 	g.load(costly())
 	if g.nodes <= maxNodes && costly() {
 		g.drawLayers()
+	}
+	// A faster series would fill the window of a stream in memory, 64 KiB, while
+	// the stream opens. Its messages would then wait for the network.
+	for i, s := range g.steps {
+		if s.kind == send {
+			g.steps[i].every = max(s.every, g.layers.bounds().latency)
+		}
 	}
 	return g.sorted()
 }

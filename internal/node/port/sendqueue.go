@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim/internal/core/params"
+	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/wire"
 )
 
@@ -166,13 +167,22 @@ func (s *sendQueues) list(q *sendQueue) []queuedMessage {
 	return slices.Clone(q.messages)
 }
 
-// empty removes all messages from a queue without a stream, and returns them.
-func (s *sendQueues) empty(q *sendQueue) []queuedMessage {
+// takeFailed removes the messages of a failed stream, and returns them. Those for
+// another process than the first stay: a restarted member closes a stream that
+// brings a message for its predecessor.
+func (s *sendQueues) takeFailed(q *sendQueue) (failed []queuedMessage) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	all := q.messages
 	q.messages = nil
-	return all
+	for _, m := range all {
+		if *protocol.TargetEpoch(&m.msg) == *protocol.TargetEpoch(&all[0].msg) {
+			failed = append(failed, m)
+		} else {
+			q.messages = append(q.messages, m)
+		}
+	}
+	return failed
 }
 
 // retire removes a queue without a stream if it is empty, and reports that.

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net"
 	"sync/atomic"
 	"time"
 
@@ -96,7 +97,7 @@ func (p *Port) carry(q *sendQueue) {
 			support.Sleep(support.Between(p.Random, pause/2, pause), p.Closing)
 			pause = min(2*pause, maxBusyPause)
 		default:
-			p.failMessages(q, p.sends.empty(q), err)
+			p.failMessages(q, p.sends.takeFailed(q), err)
 		}
 	}
 }
@@ -166,8 +167,14 @@ func (p *Port) sendOver(q *sendQueue) (worked bool, err error) {
 	}
 	closeConn()
 	<-s.ended
-	if err != nil {
-		err = cmp.Or(context.Cause(ctx), s.err)
+	switch {
+	case err == nil:
+	case ctx.Err() != nil:
+		err = context.Cause(ctx)
+	case !errors.Is(s.err, net.ErrClosed): // not because of closeConn
+		err = s.err
+	case isClosed(err):
+		err = cause.ErrRejected
 	}
 	return s.receipts.Load() > 0, err
 }

@@ -48,7 +48,7 @@ func (n *Node) transmit(packets []step.Packet, in *port.Inbound) {
 		case p.Stream:
 			w := n.waiters[p.Msg.Seq]
 			n.port.Dial(w.ctx, w.dialTime, p)
-		case p.Msg.Kind == protocol.User && p.Msg.Seq != 0 && n.port.Carries(p.To, p.Msg.Seq):
+		case p.Msg.Kind == protocol.User && p.Msg.Seq != 0 && n.port.Carries(p.To, p.Msg):
 		default:
 			n.sendPacket(p, i < burst, in != nil && in.Unknown)
 		}

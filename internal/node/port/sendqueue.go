@@ -17,14 +17,25 @@ type sendQueues struct {
 	slots int
 
 	mu      sync.Mutex
-	byAddr  map[string]*sendQueue
+	all     map[receiver]*sendQueue
 	taken   int          // slots
 	waiting []*sendQueue // for a slot, the oldest first
 }
 
-// sendQueue has the messages to one address. sendQueues.mu guards it.
+// receiver is a process at an address. It closes a stream that brings a message
+// for its predecessor, so the two must not share one.
+type receiver struct {
+	addr, name string
+	epoch      uint64
+}
+
+func receiverOf(addr string, m *wire.Message) receiver {
+	return receiver{addr, m.Target, *protocol.TargetEpoch(m)}
+}
+
+// sendQueue has the messages to one receiver. sendQueues.mu guards it.
 type sendQueue struct {
-	to          string
+	to          receiver
 	wake        chan struct{}   // has a token when the writer may have work
 	messages    []queuedMessage // the oldest first
 	written     int             // the number of leading messages that are on the stream
@@ -49,16 +60,17 @@ func newSendQueues(slots int) *sendQueues { return &sendQueues{slots: slots} }
 
 // add queues a message, unless it is queued already. If that needs a new queue,
 // it returns the queue.
-func (s *sendQueues) add(call context.Context, to string, m *wire.Message) (started *sendQueue) {
+func (s *sendQueues) add(call context.Context, addr string, m *wire.Message) (started *sendQueue) {
+	to := receiverOf(addr, m)
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	q := s.byAddr[to]
+	q := s.all[to]
 	if q == nil {
-		if s.byAddr == nil {
-			s.byAddr = make(map[string]*sendQueue)
+		if s.all == nil {
+			s.all = make(map[receiver]*sendQueue)
 		}
 		q = &sendQueue{to: to, wake: make(chan struct{}, 1)}
-		s.byAddr[to], started = q, q
+		s.all[to], started = q, q
 	}
 	q.dropEnded()
 	if q.index(m.Seq) < 0 {
@@ -89,10 +101,10 @@ func (q *sendQueue) signal() {
 }
 
 // moves reports whether a message is in a queue that has had a receipt of late.
-func (s *sendQueues) moves(to string, seq uint32) bool {
+func (s *sendQueues) moves(to receiver, seq uint32) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	q := s.byAddr[to]
+	q := s.all[to]
 	return q != nil && q.index(seq) > 0 && time.Since(q.confirmedAt) < sendPatience
 }
 
@@ -152,7 +164,7 @@ func (s *sendQueues) bufferedBytes() (bytes int) {
 	const bufferBytes = 128 << 10 // of a stream on a slow link
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for _, q := range s.byAddr {
+	for _, q := range s.all {
 		if q.written > 0 {
 			bytes += min(len(q.messages[0].msg.Payload), bufferBytes)
 		}
@@ -167,22 +179,13 @@ func (s *sendQueues) list(q *sendQueue) []queuedMessage {
 	return slices.Clone(q.messages)
 }
 
-// takeFailed removes the messages of a failed stream, and returns them. Those for
-// another process than the first stay: a restarted member closes a stream that
-// brings a message for its predecessor.
-func (s *sendQueues) takeFailed(q *sendQueue) (failed []queuedMessage) {
+// empty removes all messages from a queue without a stream, and returns them.
+func (s *sendQueues) empty(q *sendQueue) []queuedMessage {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	all := q.messages
 	q.messages = nil
-	for _, m := range all {
-		if *protocol.TargetEpoch(&m.msg) == *protocol.TargetEpoch(&all[0].msg) {
-			failed = append(failed, m)
-		} else {
-			q.messages = append(q.messages, m)
-		}
-	}
-	return failed
+	return all
 }
 
 // retire removes a queue without a stream if it is empty, and reports that.
@@ -193,9 +196,9 @@ func (s *sendQueues) retire(q *sendQueue) bool {
 	if len(q.messages) > 0 {
 		return false
 	}
-	delete(s.byAddr, q.to)
-	if len(s.byAddr) == 0 { // a map never shrinks
-		s.byAddr, s.waiting = nil, nil
+	delete(s.all, q.to)
+	if len(s.all) == 0 { // a map never shrinks
+		s.all, s.waiting = nil, nil
 	}
 	return true
 }
@@ -233,7 +236,7 @@ func (s *sendQueues) request(q *sendQueue) {
 // anyIdle returns a queue whose stream is idle, or nil. The one that was idle for
 // longest would be the next one needed by a caller that goes round the members.
 func (s *sendQueues) anyIdle() *sendQueue {
-	for _, q := range s.byAddr {
+	for _, q := range s.all {
 		if q.hasSlot && q.successor == nil && !q.unwanted && len(q.messages) == 0 {
 			return q
 		}

@@ -72,7 +72,9 @@ func (p *Port) Post(call context.Context, to string, m *wire.Message) {
 
 // Carries reports whether a message only waits for earlier ones, on a stream
 // that works. A copy in a packet would add to the load of its receiver.
-func (p *Port) Carries(to string, seq uint32) bool { return p.sends.moves(to, seq) }
+func (p *Port) Carries(to string, m *wire.Message) bool {
+	return p.sends.moves(receiverOf(to, m), m.Seq)
+}
 
 // carry opens streams for a queue until it is empty.
 func (p *Port) carry(q *sendQueue) {
@@ -97,7 +99,7 @@ func (p *Port) carry(q *sendQueue) {
 			support.Sleep(support.Between(p.Random, pause/2, pause), p.Closing)
 			pause = min(2*pause, maxBusyPause)
 		default:
-			p.failMessages(q, p.sends.takeFailed(q), err)
+			p.failMessages(q, p.sends.empty(q), err)
 		}
 	}
 }
@@ -105,7 +107,7 @@ func (p *Port) carry(q *sendQueue) {
 // failMessages tells the Machine that the stream of some messages has failed.
 func (p *Port) failMessages(q *sendQueue, messages []queuedMessage, err error) {
 	if p.Log.Debugs() {
-		p.Log.Debug("sending messages over a stream failed", "to", q.to, "error", err)
+		p.Log.Debug("sending messages over a stream failed", "to", q.to.addr, "error", err)
 	}
 	for _, m := range messages {
 		p.handler.Failed(Failure{Seq: m.msg.Seq, Kind: protocol.User, Stream: true, Err: err})
@@ -151,7 +153,7 @@ func (p *Port) sendOver(q *sendQueue) (worked bool, err error) {
 	s.touch()
 	go p.endIfStuck(ctx, s)
 
-	if s.conn, err = p.dialMember(ctx, q.to); err != nil {
+	if s.conn, err = p.dialMember(ctx, q.to.addr); err != nil {
 		return false, cmp.Or(context.Cause(ctx), err)
 	}
 	s.brief = filesAreScarce(s.conn)
@@ -334,7 +336,7 @@ func (s *sendStream) Write(p []byte) (written int, err error) {
 // readReceipts passes the responses of the member to the loop. It returns why
 // there are no more.
 func (p *Port) readReceipts(ctx context.Context, s *sendStream) error {
-	from := step.Path{Addr: s.queue.to, Stream: true}
+	from := step.Path{Addr: s.queue.to.addr, Stream: true}
 	frame := p.newFrameReader(s.conn)
 	frame.stream = bufio.NewReaderSize(s.conn, readAheadBytes)
 	defer frame.free()

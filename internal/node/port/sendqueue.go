@@ -52,8 +52,9 @@ type sendQueue struct {
 }
 
 type queuedMessage struct {
-	call context.Context // ends when Send returns
-	msg  wire.Message    // its payload never changes
+	call   context.Context // ends when Send returns
+	msg    wire.Message    // its payload never changes
+	queued time.Time
 }
 
 func newSendQueues(slots int) *sendQueues { return &sendQueues{slots: slots} }
@@ -74,7 +75,7 @@ func (s *sendQueues) add(call context.Context, addr string, m *wire.Message) (st
 	}
 	q.dropEnded()
 	if q.index(m.Seq) < 0 {
-		next := queuedMessage{call, *m}
+		next := queuedMessage{call, *m, time.Now()}
 		next.msg.Updates, next.msg.Broadcasts = nil, nil // empty, but the Machine uses their memory
 		q.messages = append(q.messages, next)
 		q.signal()
@@ -179,13 +180,18 @@ func (s *sendQueues) list(q *sendQueue) []queuedMessage {
 	return slices.Clone(q.messages)
 }
 
-// empty removes all messages from a queue without a stream, and returns them.
-func (s *sendQueues) empty(q *sendQueue) []queuedMessage {
+// take removes the messages that were queued until a time, and returns them. The
+// queue has no stream.
+func (s *sendQueues) take(q *sendQueue, until time.Time) []queuedMessage {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	all := q.messages
-	q.messages = nil
-	return all
+	count := 0
+	for count < len(q.messages) && !q.messages[count].queued.After(until) {
+		count++
+	}
+	taken := q.messages[:count]
+	q.messages = slices.Clone(q.messages[count:])
+	return taken
 }
 
 // retire removes a queue without a stream if it is empty, and reports that.

@@ -80,6 +80,7 @@ func (p *Port) Carries(to string, m *wire.Message) bool {
 func (p *Port) carry(q *sendQueue) {
 	pause := minPause
 	for p.Context.Err() == nil && !p.sends.retire(q) {
+		began := time.Now()
 		worked, err := p.sendOver(q)
 		if worked {
 			pause = minPause
@@ -98,8 +99,12 @@ func (p *Port) carry(q *sendQueue) {
 			}
 			support.Sleep(support.Between(p.Random, pause/2, pause), p.Closing)
 			pause = min(2*pause, maxBusyPause)
+		case err == cause.ErrRejected:
+			// The member may have learnt of this node since, so later messages get
+			// an attempt of their own.
+			p.failMessages(q, p.sends.take(q, began), err)
 		default:
-			p.failMessages(q, p.sends.empty(q), err)
+			p.failMessages(q, p.sends.take(q, time.Now()), err)
 		}
 	}
 }

@@ -149,3 +149,20 @@ func TestIdleStreamGivesUpItsFile(t *testing.T) {
 		c.others(50*time.Millisecond, func(i int) time.Duration { return c.send(0, i, make([]byte, 4000), 10, 50*time.Millisecond) })
 	})
 }
+
+// A member closes the stream of a node that it does not know yet.
+func TestRefusedMessageDelaysNoLaterOne(t *testing.T) {
+	var refuses atomic.Bool
+	wrap := func(c net.Conn) net.Conn {
+		if refuses.Swap(false) {
+			_ = c.Close()
+		}
+		return c
+	}
+	underLoad(t, 2, streamsOfFirst(wrap), func(t *testing.T, c *loaded) {
+		refuses.Store(true)
+		go c.send(1, 0, nil, 1, 0)
+		time.Sleep(time.Millisecond / 2)
+		c.others(3*time.Millisecond, func(i int) time.Duration { return c.send(i, 0, nil, 1, time.Second) })
+	})
+}

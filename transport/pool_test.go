@@ -283,7 +283,8 @@ func TestWritingDelaysNoIdleTimeout(t *testing.T) {
 func TestIdleConnectionsAreClosed(t *testing.T) {
 	testenv.Long(t)
 	none := func(peer string, err error) { t.Errorf("told of %s: %v", peer, err) }
-	a := listenTCP(t, TCPConfig{IdleTimeout: 50 * time.Millisecond, Trouble: none})
+	// An echo may follow after minPatience. A close at that moment would reset it.
+	a := listenTCP(t, TCPConfig{IdleTimeout: 4 * minPatience, Trouble: none})
 	b := listenTCP(t, TCPConfig{Trouble: none})
 	ask(t, a, b, "one")
 	eventually(t, "closed by who opened it", func() bool { return a.Stats().Idled == 1 && a.Stats().Outgoing == 0 })

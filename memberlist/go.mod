@@ -7,7 +7,7 @@ require (
 	// collide with its replacement of armon/go-metrics.
 	github.com/hashicorp/go-metrics v0.5.0
 	github.com/hashicorp/go-sockaddr v1.0.7
-	github.com/swim-go/swim v0.0.0-20261230114023-b8a6553f9e82
+	github.com/swim-go/swim v0.0.0-20261230115610-39fbb2a00ffd
 	golang.org/x/sys v0.49.0
 )
 

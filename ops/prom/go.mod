@@ -4,7 +4,7 @@ go 1.26.0
 
 require (
 	github.com/prometheus/client_golang v1.25.0
-	github.com/swim-go/swim v0.0.0-20261230114023-b8a6553f9e82
+	github.com/swim-go/swim v0.0.0-20261230115610-39fbb2a00ffd
 )
 
 require (

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"errors"
 	"log/slog"
 	"os"
 	"os/exec"
@@ -30,6 +31,9 @@ const (
 
 	hookRemedy = "-on-event has to keep reading; to run a script once for each event, use -handler"
 )
+
+// errLingered reports a program that has used up the time for the agent's end.
+var errLingered = errors.New("the program did not exit with the agent")
 
 // hook is a program of the user that reads events, one JSON object on each
 // line. It runs once and reads all of them. Events that the program had not
@@ -80,14 +84,15 @@ func (h *hook) note(e swim.Event) {
 	}
 }
 
-// run keeps the program running until done is closed, and then ends it. If none
-// runs by then, it is started once more for the last events, such as the node's
-// departure.
+// run keeps the program running until done is closed, and then ends it. If it
+// exits without the last events, such as the node's departure, it is started
+// once more.
 func (h *hook) run(done <-chan struct{}) {
 	defer close(h.stopped)
 	for h.path != "" {
+		last := isClosed(done)
 		err := h.feed(done)
-		if isClosed(done) {
+		if last || err == errLingered {
 			break
 		}
 		if err != nil && h.due("failed") {
@@ -95,7 +100,8 @@ func (h *hook) run(done <-chan struct{}) {
 		}
 		// A program that exits by choice does its job at each start, so it
 		// must not run without an event.
-		if h.pause(done, err == nil); isClosed(done) && len(h.waiting) == 0 {
+		h.pause(done, err == nil)
+		if isClosed(done) && len(h.waiting) == 0 {
 			break
 		}
 	}
@@ -175,6 +181,7 @@ func (h *hook) feed(done <-chan struct{}) error {
 	case isClosed(done):
 		if !exited {
 			h.warn("the program for events did not exit with the agent; it is killed")
+			return errLingered
 		}
 	case !exited:
 		h.warn("the program for events closed its input; it is killed, and events may be lost")

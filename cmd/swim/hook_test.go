@@ -148,6 +148,16 @@ func TestHookIsStartedForTheLastEvents(t *testing.T) {
 	}
 }
 
+func TestHookThatExitsWithTheAgentIsStartedForTheLastEvents(t *testing.T) {
+	h := startHook(t, `[ -e first ] || { exec <&-; echo >first; exec sleep 0.1; }; cat >events`, time.Minute, time.Hour)
+	h.await("first", "\n", 1, 0)
+	h.send(1) // may go to the closed input
+	h.note(swim.Event{Kind: swim.EventLeft, Member: swim.Member{Name: "ada", State: swim.Left}})
+	h.end()
+	h.expect("events", `"kind":"left"`, 1)
+	h.expect("starts", "\n", 2)
+}
+
 // Events that no program has taken are counted, and the end does not wait for a
 // second one that does not read.
 func TestHookCountsTheLastLosses(t *testing.T) {

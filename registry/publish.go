@@ -150,7 +150,8 @@ func (r *Registry) serve(reader string, q *response) {
 	p.last = q.version != p.version && p.size <= q.room
 	var s *snapshot
 	if p.last {
-		if s = r.acquire(); s == nil {
+		s = r.acquire()
+		if s == nil {
 			return
 		}
 	}

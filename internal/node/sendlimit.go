@@ -50,7 +50,8 @@ func (l *sendLimits) beginCall(name string) *sendLimit {
 	defer l.mu.Unlock()
 	own := l.byName[name]
 	if own == nil {
-		if own, _ = l.unused.Get().(*sendLimit); own == nil {
+		own, _ = l.unused.Get().(*sendLimit)
+		if own == nil {
 			own = &sendLimit{slots: make(chan struct{}, params.MaxUnconfirmed)}
 		}
 		own.name = name
@@ -63,7 +64,8 @@ func (l *sendLimits) beginCall(name string) *sendLimit {
 func (l *sendLimits) endCall(own *sendLimit) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if own.calls--; own.calls == 0 {
+	own.calls--
+	if own.calls == 0 {
 		delete(l.byName, own.name)
 		l.unused.Put(own)
 	}

@@ -205,7 +205,8 @@ func (u *unopened) charge(c *claim, bytes int) {
 	c.paid += bytes
 	c.unpaid -= bytes
 	u.total += bytes
-	if u.byHost[c.host] += bytes; u.byHost[c.host] == 0 {
+	u.byHost[c.host] += bytes
+	if u.byHost[c.host] == 0 {
 		delete(u.byHost, c.host)
 	}
 }

@@ -29,3 +29,13 @@ func TestProbesOvertakePayloads(t *testing.T) {
 		}
 	}
 }
+
+func TestOwnDepartureOvertakesNoPayload(t *testing.T) {
+	for leaver, want := range map[string]bool{"a": false, "b": true} {
+		ping := &wire.Message{Kind: protocol.Ping, Sender: wire.Sender{Name: "a"}}
+		ping.Updates = []wire.Update{{Member: wire.Member{Name: leaver, State: wire.Left}}}
+		if got := isUrgent(ping); got != want {
+			t.Errorf("a ping of a with the departure of %s: urgent %v, want %v", leaver, got, want)
+		}
+	}
+}

@@ -5,6 +5,7 @@ import (
 	"log/slog"
 	"os"
 	"os/exec"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -49,7 +50,9 @@ type hook struct {
 	// Tests shorten these.
 	restartPause, stallTime, exitTime time.Duration
 
-	logged map[string]time.Time // by message; belongs to run
+	// These belong to run.
+	logged    map[string]time.Time // by message
+	unwritten []byte               // the event that the previous start did not take
 }
 
 func newHook(path string, log *slog.Logger) *hook {
@@ -84,29 +87,43 @@ func (h *hook) note(e swim.Event) {
 	}
 }
 
-// run keeps the program running until done is closed, and then ends it. If it
-// exits without the last events, such as the node's departure, it is started
-// once more.
+// run keeps the program running until done is closed, and then ends it. If events
+// are left in the queue, such as the node's departure, it is started once more.
 func (h *hook) run(done <-chan struct{}) {
 	defer close(h.stopped)
 	for h.path != "" {
 		last := isClosed(done)
 		err := h.feed(done)
-		if last || err == errLingered {
-			break
-		}
-		if err != nil && h.due("failed") {
+		switch {
+		case err == nil:
+		case err == errLingered:
+			h.warn("the program for events did not exit with the agent; it is killed")
+			last = true
+		case isClosed(done):
+			h.log.Warn("the program for events failed; it may have missed the last ones", "program", h.path, "error", err)
+		case h.due("failed"):
 			h.log.Error("the program for events ended; it is started again", "program", h.path, "error", err, "remedy", hookRemedy)
+		}
+		if last {
+			break
 		}
 		// A program that exits by choice does its job at each start, so it
 		// must not run without an event.
 		h.pause(done, err == nil)
-		if isClosed(done) && len(h.waiting) == 0 {
+		if isClosed(done) && h.queued() == 0 {
 			break
 		}
 	}
-	h.lost.Add(len(h.waiting))
+	h.lost.Add(h.queued())
 	h.lost.Flush()
+}
+
+// queued returns the number of events for the next start.
+func (h *hook) queued() int {
+	if h.unwritten != nil {
+		return len(h.waiting) + 1
+	}
+	return len(h.waiting)
 }
 
 // pause waits until the next start is due, or done is closed.
@@ -115,7 +132,7 @@ func (h *hook) pause(done <-chan struct{}, needsEvent bool) {
 	case <-done:
 	case <-time.After(h.restartPause):
 	}
-	for needsEvent && len(h.waiting) == 0 {
+	for needsEvent && h.queued() == 0 {
 		select {
 		case <-done:
 			return
@@ -166,28 +183,24 @@ func (h *hook) feed(done <-chan struct{}) error {
 		_ = w.Close()
 		return err
 	}
-	in := &hookInput{pipe: w, closed: make(chan struct{})}
+	in := &hookInput{pipe: w, closed: make(chan struct{}), unwritten: h.unwritten}
 	go in.write(h.waiting, program.Done(), done)
-	defer func() {
-		_ = w.Close() // ends a write that a child of the program does not read
-		<-in.closed
-	}()
 	h.watch(in, program, done)
 	exited := program.Wait(h.exitTime)
 	if !exited {
-		defer program.Stop()
+		program.Stop()
 	}
+	_ = w.Close() // ends a write that a child of the program does not read
+	<-in.closed   // from here on, events wait for the next start
+	h.unwritten = in.unwritten
 	switch {
-	case isClosed(done):
-		if !exited {
-			h.warn("the program for events did not exit with the agent; it is killed")
-			return errLingered
-		}
+	case !exited && isClosed(done):
+		return errLingered
 	case !exited:
 		h.warn("the program for events closed its input; it is killed, and events may be lost")
 	case program.Err() != nil:
 		return program.Err()
-	default:
+	case !isClosed(done):
 		h.warn("the program for events exited; events that it had not read are lost")
 	}
 	return nil
@@ -223,6 +236,8 @@ func (h *hook) watch(in *hookInput, program *script.Process, done <-chan struct{
 type hookInput struct {
 	pipe   *os.File
 	closed chan struct{}
+	// unwritten is the line whose write has failed, at first in an earlier start.
+	unwritten []byte
 	// offered and written are the numbers of bytes of the writes that have
 	// begun, and that have ended.
 	offered, written atomic.Int64
@@ -233,6 +248,12 @@ type hookInput struct {
 func (in *hookInput) write(events <-chan control.Change, exited, done <-chan struct{}) {
 	defer close(in.closed)
 	defer func() { _ = in.pipe.Close() }()
+	if in.unwritten != nil {
+		if _, err := in.Write(in.unwritten); err != nil {
+			return
+		}
+		in.unwritten = nil
+	}
 	lines := control.NewEncoder(in)
 	for {
 		select {
@@ -250,8 +271,13 @@ func (in *hookInput) write(events <-chan control.Change, exited, done <-chan str
 	}
 }
 
+// Write writes the line of one event.
 func (in *hookInput) Write(p []byte) (int, error) {
 	in.offered.Add(int64(len(p)))
 	defer in.written.Add(int64(len(p)))
-	return in.pipe.Write(p)
+	n, err := in.pipe.Write(p)
+	if err != nil {
+		in.unwritten = slices.Clone(p)
+	}
+	return n, err
 }

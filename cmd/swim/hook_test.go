@@ -151,11 +151,26 @@ func TestHookIsStartedForTheLastEvents(t *testing.T) {
 func TestHookThatExitsWithTheAgentIsStartedForTheLastEvents(t *testing.T) {
 	h := startHook(t, `[ -e first ] || { exec <&-; echo >first; exec sleep 0.1; }; cat >events`, time.Minute, time.Hour)
 	h.await("first", "\n", 1, 0)
-	h.send(1) // may go to the closed input
 	h.note(swim.Event{Kind: swim.EventLeft, Member: swim.Member{Name: "ada", State: swim.Left}})
 	h.end()
 	h.expect("events", `"kind":"left"`, 1)
 	h.expect("starts", "\n", 2)
+}
+
+func TestHookThatCannotStartEndsWithTheAgent(t *testing.T) {
+	h := startHook(t, `rm "$0"`, time.Minute, time.Hour)
+	h.await("log", "program for events", 1, 0)
+	h.send(2)
+	h.end()
+	h.expect("log", "count=2", 1)
+	h.expect("log", "no such file", 1)
+}
+
+func TestHookThatFailsAtTheEndIsReported(t *testing.T) {
+	h := startHook(t, "cat >events; exit 3", time.Minute, time.Hour)
+	h.await("starts", "\n", 1, 0)
+	h.end()
+	h.expect("log", "exit status 3", 1)
 }
 
 // Events that no program has taken are counted, and the end does not wait for a
@@ -166,6 +181,6 @@ func TestHookCountsTheLastLosses(t *testing.T) {
 	h.note(swim.Event{Kind: swim.EventJoined, Member: swim.Member{Name: strings.Repeat("a", 2<<20), State: swim.Alive}}) // fills the pipe
 	h.send(7)
 	h.end()
-	h.expect("log", "count=7", 1)
+	h.expect("log", "count=8", 1)
 	h.expect("starts", "\n", 1)
 }

@@ -55,6 +55,10 @@ func (l withServer) Close() error {
 
 func TestContract(t *testing.T) {
 	testenv.Slow(t)
+	// With the race detector, the default handshakes need an idle machine.
+	authority := testenv.Authority()
+	cheap := testenv.TLS(testenv.Member(time.Hour, "server"), &authority)
+	cheap.ServerName, cheap.CurvePreferences = "server", []tls.CurveID{tls.CurveP256}
 	for _, scheme := range []string{"http", "https"} {
 		t.Run(scheme, func(t *testing.T) {
 			swimtest.TestTransport(t, func(t *testing.T) swim.Transport {
@@ -63,8 +67,9 @@ func TestContract(t *testing.T) {
 				if scheme == "http" {
 					server.Start()
 				} else {
+					server.TLS = cheap
 					server.StartTLS()
-					d.Dial = (&tls.Dialer{Config: server.Client().Transport.(*http.Transport).TLSClientConfig}).DialContext
+					d.Dial = (&tls.Dialer{Config: cheap}).DialContext
 				}
 				return must(transport.ListenTCP(transport.TCPConfig{Listener: withServer{l, server}, Dial: d.DialContext}))
 			})

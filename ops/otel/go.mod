@@ -2,7 +2,7 @@ module github.com/swim-go/swim/ops/otel
 
 go 1.26.0
 
-require github.com/swim-go/swim v0.0.0-20261230115610-39fbb2a00ffd
+require github.com/swim-go/swim v0.0.0-20261230131220-5855d7364ba6
 
 require (
 	go.opentelemetry.io/otel v1.48.0

@@ -154,6 +154,7 @@ func TestHookThatExitsWithTheAgentIsStartedForTheLastEvents(t *testing.T) {
 	h.note(swim.Event{Kind: swim.EventLeft, Member: swim.Member{Name: "ada", State: swim.Left}})
 	h.end()
 	h.expect("events", `"kind":"left"`, 1)
+	h.expect("log", "events were lost", 0)
 	h.expect("starts", "\n", 2)
 }
 

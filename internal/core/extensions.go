@@ -255,4 +255,5 @@ func (m *Machine) onChanged(ref wire.Ref, before *wire.Member, seen wire.State, 
 	m.send.NoteChange(ref, before, &news.Member)
 	m.view.ReportChange(ref, before, seen, reason, news.From)
 	m.partition.AfterChange(ref, news)
+	m.standing.NoteChange(ref, before)
 }

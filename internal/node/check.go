@@ -122,13 +122,6 @@ func (i Inspector) PingSizes(ctx context.Context, name string, sizes []int) []bo
 	return answered
 }
 
-// Replaced reports whether the members follow a later process with the name of
-// this node.
-func (i Inspector) Replaced() (replaced bool) {
-	i.node.look(func() { replaced = i.node.machine.Replaced() })
-	return replaced
-}
-
 // silentTime is the time after which a silent namesake is checked no more.
 const silentTime = 10 * time.Minute
 

@@ -18,9 +18,7 @@ import (
 // conclude from our response that we know of its departure, our own user has to
 // see it too.
 func (n *Node) flush(in *port.Inbound) {
-	if counts := n.machine.HadContact() && !n.machine.OnProbation(); counts != n.counts.Load() {
-		n.counts.Store(counts)
-	}
+	n.noteStanding()
 	if events := n.machine.Events(); len(events) > 0 {
 		n.directory.Apply(events)
 		for i := range events {
@@ -195,6 +193,8 @@ func (n *Node) rejected(e *step.Event) {
 	case n.directory.Self():
 		n.waiters.answer(e.Seq, answer{err: n.cfg.Errors.refusal(e.By, e.Text)})
 		return
+	default:
+		n.rejection = fmt.Sprintf("; the last rejection was by %q: %s", e.By, support.Printable(e.Text))
 	}
 	if e.Seq == 0 && !n.MayWarn() {
 		return // packets from anywhere can cause it, and must not fill a log

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/node/cause"
 	"github.com/swim-go/swim/internal/node/delivery"
 )
@@ -31,12 +32,14 @@ var (
 func (n *Node) Ready(ctx context.Context) error {
 	// A callback would wait for itself: no state is merged before it returns.
 	stateless := n.cfg.Machine.MaxStateBytes == 0 || delivery.InCallback()
+	since := step.NoDeadline // from when on this call has waited for agreement
 	for began := time.Now(); ; {
 		var missing error
 		err := n.do(context.Background(), func(now time.Duration) {
-			missing = n.unready(now, stateless)
+			missing = n.unready(now, since, stateless)
 			if _, differs := missing.(disagreement); differs && ctx.Err() == nil {
-				n.machine.PollAgreement(now)
+				since = min(since, now)
+				n.machine.PollAgreement(now, since)
 				n.flush(nil)
 			}
 		})
@@ -59,7 +62,7 @@ func (n *Node) Ready(ctx context.Context) error {
 
 // unready returns the condition of Ready that is not met, or nil. If stateless is
 // set, the state of the StateDelegate is none. The loop calls it.
-func (n *Node) unready(now time.Duration, stateless bool) error {
+func (n *Node) unready(now, since time.Duration, stateless bool) error {
 	m := n.machine
 	counts := n.directory.Stats().States
 	alive, want := counts[Alive], n.cfg.MinMembers
@@ -69,18 +72,20 @@ func (n *Node) unready(now time.Duration, stateless bool) error {
 			want = 2
 		}
 	}
-	silence, isolated := m.Silence(now)
+	uncounted := n.uncounted(m.Standing(now))
+	var d disagreement
+	d.have, d.want, d.differs = m.Agreement(since)
 	switch s := m.Stats(); {
 	case n.hasLeft():
 		return cause.ErrClosed
 	case n.addressProblem() != "":
 		return fmt.Errorf("no other member reaches this node at the address %s that it announces; %s", m.Local().Addr, advertiseRemedy)
-	case isolated:
-		return fmt.Errorf("isolated: no packets from other members for %v", silence.Round(time.Second))
+	case uncounted != nil:
+		return uncounted
 	case alive < want && m.Len() <= 1 && counts[Failed]+counts[Left] > 0:
 		return errLastOne
 	case alive < want && m.Len() <= 1 && n.seeker != nil && !n.seeker.OnlySelf():
-		return errAlone
+		return fmt.Errorf("%w%s", errAlone, n.rejection)
 	case alive < want:
 		return fmt.Errorf("%d of at least %d members are alive", alive, want)
 	case m.Len() <= 1:
@@ -96,9 +101,8 @@ func (n *Node) unready(now time.Duration, stateless bool) error {
 		}
 		return errNoState
 	case m.WholeLists: // there are neither digests nor address checks
-	case !m.Agrees():
-		have, want, differs := m.Agreement()
-		return disagreement{have, want, differs}
+	case d.have < d.want:
+		return d
 	case m.Len() <= fewMembers && n.seeker != nil && !n.seeker.Tried() && now < n.cfg.Machine.ProbeTimeout/2:
 		return errSeedsPending
 	case !m.Reached():

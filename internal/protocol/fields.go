@@ -1,6 +1,7 @@
 package protocol
 
 import (
+	"bytes"
 	"cmp"
 
 	"github.com/swim-go/swim/wire"
@@ -138,4 +139,13 @@ func StateDigest(m *wire.Message) *uint64 { return &m.Digest }
 // its sender announces.
 func IsAddressCheck(msg *wire.Message) bool {
 	return msg.Kind == PingReq && msg.Target == msg.Sender.Name
+}
+
+// RollCall is the read-only payload of a [Ping] that asks whether the receiver
+// lists the sender as live. The response is a [Nack] if it does not.
+var RollCall = []byte{2}
+
+// IsRollCall reports whether a message is such a ping.
+func IsRollCall(msg *wire.Message) bool {
+	return msg.Kind == Ping && bytes.Equal(msg.Payload, RollCall)
 }

@@ -273,7 +273,7 @@ func (t *tracer) checkAddress(n *Node) {
 	if t.oneIn(4) {
 		addrs := []string{t.anyAddr(), n.Addr}
 		t.do(n, func(m *core.Machine, now time.Duration) { m.SetOtherAddrs(now, addrs) }, "SetOtherAddrs", addrs[0])
-		t.do(n, (*core.Machine).PollAgreement, "PollAgreement")
+		t.do(n, func(m *core.Machine, now time.Duration) { m.PollAgreement(now, now) }, "PollAgreement")
 	}
 	if t.oneIn(2) {
 		doWith(t, n, (*core.Machine).RequestPing, "RequestPing", t.anyAddr())

@@ -12,6 +12,7 @@ import (
 	"unicode"
 
 	"github.com/swim-go/swim"
+	"github.com/swim-go/swim/internal/core/standing"
 	"github.com/swim-go/swim/internal/node"
 	"github.com/swim-go/swim/internal/node/cause"
 	"github.com/swim-go/swim/internal/node/snapshot"
@@ -88,12 +89,25 @@ func (s *Status) checkLocal(ctx context.Context, thorough bool) (facts localFact
 		facts.namesake = n.Namesake(ctx)
 	}
 	checks.Wait()
-	facts.findings = slices.Concat(snapshot, seeds, state, quiet)
+	facts.findings = slices.Concat(standingFindings(name, n), snapshot, seeds, state, quiet)
 	for i := range facts.findings {
 		facts.findings[i].Members = []string{name}
 	}
 	facts.at = time.Now()
 	return facts
+}
+
+// standingFindings reports a node that its members do not list. The other reasons
+// for which a node does not count have their own rules.
+func standingFindings(name string, n node.Inspector) []Finding {
+	reason, err := n.Standing()
+	if reason != standing.Rejected {
+		return nil
+	}
+	return []Finding{{
+		Kind: "ADMIT", Text: name + " is no member: " + oneLine(err),
+		Next: "give it an address, metadata and a token that the members admit; if they have forgotten it, join it again",
+	}}
 }
 
 func snapshotFindings(name string, state snapshot.State) []Finding {

@@ -13,6 +13,7 @@ import (
 
 	"github.com/swim-go/swim"
 	"github.com/swim-go/swim/internal/control"
+	"github.com/swim-go/swim/internal/core/standing"
 	"github.com/swim-go/swim/internal/guest"
 	"github.com/swim-go/swim/internal/node"
 	"github.com/swim-go/swim/query"
@@ -156,9 +157,9 @@ func (s *Status) ask(ctx context.Context, request viewRequest, wait time.Duratio
 // large cluster is first asked without relays, unless the members would have to
 // repeat their pings.
 func (s *Status) collect(ctx context.Context, request viewRequest, wait time.Duration, r *Report) error {
-	// The members send their answers to the later of two processes with one
-	// name.
-	if s.queries == nil || node.Of(s.node).Replaced() {
+	// The members send their answers only to a process that they list.
+	reason, _ := node.Of(s.node).Standing()
+	if s.queries == nil || reason == standing.Replaced || reason == standing.Rejected {
 		ctx, cancel := context.WithTimeout(ctx, wait)
 		defer cancel()
 		r.Views = append(r.Views, s.view(ctx, request))

@@ -32,7 +32,7 @@ func TestRestartNeedsAdmission(t *testing.T) {
 		if acked := b.M.Stats().ProbesAcked; (acked == 1) != listed {
 			t.Errorf("epoch %d: %d probes acked", epoch, acked)
 		}
-		if since, _ := b.M.Silence(b.Now); (since == 0) != listed {
+		if since := b.M.Standing(b.Now).Silence; (since == 0) != listed {
 			t.Errorf("epoch %d: no answer for %v", epoch, since)
 		}
 		user := wire.Message{Kind: protocol.User, Sender: x, Target: "self"}

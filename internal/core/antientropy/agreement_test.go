@@ -32,7 +32,7 @@ func ackWithDigest(b *coretest.Bench, agreeing bool) string {
 	return ""
 }
 
-func TestAgreementTakesThreeInARow(t *testing.T) {
+func TestAgreementLastsUntilTheMembersChange(t *testing.T) {
 	b := coretest.New(t)
 	if !b.M.Agrees() {
 		t.Error("alone it does not agree with itself")
@@ -42,19 +42,17 @@ func TestAgreementTakesThreeInARow(t *testing.T) {
 		{true, false},
 		{true, false},
 		{false, false},
-		{true, false},
-		{true, false},
 		{true, true},
-		{true, true},
-		{false, false},
-		{true, false},
-		{true, false},
-		{true, true},
+		{false, true}, // it may only have newer metadata
 	} {
 		identity := ackWithDigest(b, step.answer)
 		if got := b.M.Agrees(); got != step.agrees {
 			t.Fatalf("after %s answered %v it agrees: %v", identity, step.answer, got)
 		}
+	}
+	b.M.SetMeta(b.Now, "new")
+	if !b.M.Agrees() {
+		t.Error("new metadata ends the agreement")
 	}
 	b.Meet("f")
 	if b.M.Agrees() {
@@ -102,11 +100,11 @@ func TestAgreementThroughRelays(t *testing.T) {
 		coretest.ClusterOf(t, s, size)
 		s.Net.Block("n0", "n1")
 		s.Net.Block("n1", "n0")
-		s.Node("n2").M.SetMeta(s.Now(), "new") // ends earlier agreement
+		s.Node("n2").M.Renew(s.Now()) // ends earlier agreement
 		s.Run(s.Now() + time.Duration(size+3)*time.Second)
 		for _, name := range []string{"n0", "n1"} {
 			if n := s.Node(name); !n.M.Agrees() {
-				have, want, differs := n.M.Agreement()
+				have, want, differs := n.M.Agreement(s.Now())
 				t.Errorf("of %d, %s agrees with %d, want %d; %q differs", size, name, have, want, differs)
 			}
 		}

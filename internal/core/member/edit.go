@@ -59,6 +59,9 @@ func (t *Editor) Set(ref wire.Ref, u *wire.Update, local wire.State, at time.Dur
 	isUnseen := r.staysUnseen(u.State, local)
 	t.SetLocalState(ref, 0)
 	sameProcess := r.identity.Epoch == u.Epoch
+	if protocol.Live(r.state) != protocol.Live(u.State) || !sameProcess {
+		t.roster++
+	}
 	t.sum -= r.digest()
 	if identity := identityOf(u); *r.identity != identity {
 		if r.identity.Addr != identity.Addr {
@@ -135,6 +138,9 @@ func (t *Table) Leave(now time.Duration) {
 
 // SetLocalState sets the state that the users see, or removes it if it is 0.
 func (t *Table) SetLocalState(ref wire.Ref, s wire.State) {
+	if t.LocallyFailed(ref) != (s == wire.Failed) {
+		t.roster++
+	}
 	if t.LocallyFailed(ref) {
 		t.locallyFailed--
 		t.locallyFailedSum -= t.rows[ref].digest()

@@ -41,6 +41,7 @@ const (
 
 	FinalProbe // the pings to the relays of a final probe
 	Agreement  // the pings that ask for digests
+	RollCall   // the pings that ask whether members list this node
 
 	// closed: its owner waits no longer, so a response is late.
 	closed
@@ -55,6 +56,7 @@ var limits = [...]int{
 	UserPing:   params.MaxPings,
 	FinalProbe: 1 << 14, // all members beyond a partition can be suspect at once
 	Agreement:  8,
+	RollCall:   32,
 	closed:     64,
 }
 
@@ -203,7 +205,7 @@ func (l *Log) expired(r *Request) bool {
 	switch r.Purpose {
 	case closed:
 		return !l.prompt(r.seq)
-	case FinalProbe, Agreement:
+	case FinalProbe, Agreement, RollCall:
 		return !l.Knows(r.seq)
 	}
 	return false

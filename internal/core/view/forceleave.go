@@ -63,6 +63,13 @@ func (v *View) reviewForceLeave(ref wire.Ref) {
 	}
 }
 
+// Forced reports whether a member has a force-leave, also if its failure is only
+// a local state.
+func (v *View) Forced(ref wire.Ref) bool {
+	_, noted := v.forceLeaves[ref]
+	return noted
+}
+
 // ForcedBy returns the member that has forced a failed member to leave, or "".
 // Other nodes are not told while the failure is only a local state; see
 // partition/isolation.go.

@@ -28,10 +28,8 @@ type Directory struct {
 
 	mu      sync.Mutex // guards all below
 	members *List
-	// isolated reports that no other member answers.
-	isolated bool
-	changes  ChangeCounts
-	subs     map[*Subscription]struct{}
+	changes ChangeCounts
+	subs    map[*Subscription]struct{}
 	// version is the number of changes, and lastRead what it was when the
 	// members were last read.
 	version, lastRead uint64
@@ -112,16 +110,11 @@ func (d *Directory) Apply(events []step.Event) {
 			c := Change{after: e.After, reason: protocol.Dismissed, by: e.By}
 			c.after.State = wire.Left
 			d.change(c)
-		case step.Isolated, step.Reconnected:
-			d.isolated = e.Kind == step.Isolated
-			about := EventReconnected
-			if d.isolated {
-				about = EventIsolated
-			}
-			if !d.isolated {
-				d.renewLinks()
-			}
-			d.tellSelf(about, "")
+		case step.Isolated:
+			d.tellSelf(EventIsolated, "")
+		case step.Reconnected:
+			d.renewLinks()
+			d.tellSelf(EventReconnected, "")
 		case step.Probed:
 			d.noteProbe(&e.After, e.Took)
 		case step.DeclaredFailed:

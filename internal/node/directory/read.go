@@ -96,12 +96,11 @@ func (d *Directory) List() []wire.Member {
 	return all
 }
 
-// Majority reports whether more than half of size members are alive, this node
-// included, and it is not isolated.
-func (d *Directory) Majority(size int) bool {
+// Alive returns the number of alive members, this node included.
+func (d *Directory) Alive() int {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	return !d.isolated && d.members.find(d.self).state == wire.Alive && d.members.counts[wire.Alive] > size/2
+	return d.members.counts[wire.Alive]
 }
 
 // Live returns the number of members that take part.

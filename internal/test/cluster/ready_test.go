@@ -160,7 +160,7 @@ func TestReadyNow(t *testing.T) {
 				t.Errorf("%s: %v; want %q", when, err, says)
 			}
 		}
-		nodes := n.cluster("a", "b", "c", "d")
+		nodes := n.cluster("a", "b", "c")
 		n.pass(10 * time.Second)
 		expect("in a steady cluster", nodes[0], "")
 
@@ -170,7 +170,10 @@ func TestReadyNow(t *testing.T) {
 			t.Fatal(err)
 		}
 		n.pass(200 * time.Millisecond)
-		expect("after a change", nodes[0], "too few members have responded with the same view of the cluster: ")
+		expect("after a change of metadata", nodes[0], "")
+		nodes = append(nodes, n.start("d", seeded("c")))
+		n.waitLive(nodes[0], 4)
+		expect("after a join", nodes[0], "too few members have responded with the same view of the cluster: ")
 		n.pass(10 * time.Second)
 		expect("without a path to b", nodes[0], "")
 		expect("without a path to a", nodes[1], "")
@@ -194,7 +197,7 @@ func TestReadyNow(t *testing.T) {
 		n.pass(6 * time.Second)
 		for range 60 {
 			n.pass(time.Second)
-			expect("all others are dead", nodes[0], "isolated")
+			expect("all others have provably ended", nodes[0], "")
 		}
 	})
 }

@@ -20,7 +20,7 @@ type bounds struct {
 	aloneLimit                  time.Duration
 	// pairLimit needs good local health, which decides the length of a probe.
 	pairLimit, pairLimitSlow time.Duration
-	metaLimit                time.Duration
+	metaLimit, readyLimit    time.Duration
 	deliveryLimit            time.Duration // for a broadcast or a message in a calm cluster
 	promptLimit              time.Duration // for a message without faults
 	// agreeLimit is the time for the views to agree, after the last step and
@@ -60,7 +60,7 @@ func (l layers) bounds() bounds {
 	}
 	b := bounds{
 		period: s, majorityLimit: 10 * s, pauseLimit: pauseGrace, goneLimit: 30 * s, goneLimitBlocked: 60 * s,
-		metaLimit: s, deliveryLimit: 10 * s, agreeLimit: 60 * s, returnLimit: 300 * s, aftermath: 30 * s,
+		metaLimit: s, readyLimit: 2 * s, deliveryLimit: 10 * s, agreeLimit: 60 * s, returnLimit: 300 * s, aftermath: 30 * s,
 		usableDelay: s / 20, idleLimit: 4, aloneLimit: 35 * s, pairLimit: 7 * s, pairLimitSlow: 12 * s,
 	}
 	switch l["timing"] {

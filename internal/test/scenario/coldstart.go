@@ -131,11 +131,11 @@ func startJoins(h *history) string {
 	return ""
 }
 
-// noFalseConflict holds because no plan has two processes with one name at a time.
+// noFalseConflict covers the names that only one process has at a time.
 func noFalseConflict(h *history) string {
 	for _, p := range h.processes {
 		for _, e := range p.events {
-			if e.Kind == swim.EventConflict && h.always(p.life.from-h.aftermath, e.at, func(ph *phase) bool { return ph.quality == good && !ph.paused }) {
+			if e.Kind == swim.EventConflict && !h.hasNamesake(p) && h.always(p.life.from-h.aftermath, e.at, func(ph *phase) bool { return ph.quality == good && !ph.paused }) {
 				return fmt.Sprintf("at %v, %v reports a conflict with the process at %s", round(e.at), p, e.Member.Addr)
 			}
 		}

@@ -17,8 +17,8 @@
 // SeedInterval, so a seed that few of them have takes longer.
 //
 // Most plans have 2 to 40 nodes. Faults last up to 2 minutes, 10 with WAN.
-// Streams stall but lose no data, and no two processes share a name or an
-// address at the same time. All nodes have the default layers and
+// Streams stall but lose no data, and no two processes share an address at the
+// same time. All nodes have the default layers and
 // preset, or those that the header names, such as transport=tls timing=wan.
 // layers.go has the choices, and bounds.go what they change in the promises.
 //
@@ -31,6 +31,9 @@
 // From 20,000,000,000 on, plans have load: steady messages from one node to all
 // and from all to one, beside broadcasts, queries, metadata and registry writes.
 // Half of these plans have no fault, and every 200th has 100 nodes.
+//
+// From 30,000,000,000 on, plans have a rolling deployment under load, a member
+// that the others reject, or a second process with the name of a member.
 //
 // These flags list the seeds that break each promise, shrink the plan of one,
 // and print all that happens in a plan:

@@ -30,6 +30,9 @@ type generator struct {
 // generate returns the plan of a seed.
 func generate(seed uint64) plan {
 	g := generator{Rand: rand.New(rand.NewPCG(seed, 22)), plan: plan{seed: seed}}
+	if seed >= firstStandingSeed {
+		return g.standing()
+	}
 	if seed >= firstLoadSeed {
 		return g.loaded()
 	}

@@ -38,7 +38,12 @@ func (g *generator) loaded() plan {
 	// Registries and TLS have a cost for each pair of members.
 	costly := func() bool { return g.nodes <= 10 || g.IntN(4) == 0 }
 	g.load(costly())
-	if g.nodes <= maxNodes && costly() {
+	return g.loadedLayers(g.nodes <= maxNodes && costly())
+}
+
+// loadedLayers completes a plan with load. If draws is set, it draws its layers.
+func (g *generator) loadedLayers(draws bool) plan {
+	if draws {
 		g.drawLayers()
 	}
 	// A faster series would fill the window of a stream in memory, 64 KiB, while

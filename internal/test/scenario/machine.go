@@ -98,8 +98,9 @@ func (r *run) sought(p *process) (found []*process) {
 	return found
 }
 
-// isUnfit reports whether a process announces a wrong address, or an epoch below that
-// of a predecessor. Until that ends, it is as absent as one that delays its return.
+// isUnfit reports whether a process announces a wrong address, is rejected, or has
+// an epoch below that of another process with its name. Until that ends, it is as
+// absent as one that delays its return.
 func (r *run) isUnfit(p *process) bool {
 	local := p.node.Local()
 	r.mu.Lock()
@@ -107,8 +108,8 @@ func (r *run) isUnfit(p *process) bool {
 	if p.noteEpoch(local.Epoch); local.Addr != p.socket.host.addr {
 		p.wrong = span{p.life.from, r.now() + samplePeriod}
 	}
-	return local.Addr != p.socket.host.addr ||
-		slices.ContainsFunc(r.processes[:p.id], func(q *record) bool { return q.name == p.name && q.epoch >= p.epoch })
+	return local.Addr != p.socket.host.addr || r.isRejected(p.name) ||
+		slices.ContainsFunc(r.processes, func(q *record) bool { return q != p.record && q.name == p.name && q.epoch >= p.epoch })
 }
 
 // noteEpoch records the present epoch of a process. The caller holds run.mu.

@@ -347,7 +347,7 @@ func failureIsTold(h *history) string {
 	for p, e := range h.failuresOfLiving() {
 		q := e.about
 		if !h.settled() || !p.survived() || !q.survived() || p.isolated(e.at) || overlaps(q.delayed, e.at-h.aftermath, e.at) ||
-			h.healed-e.at > forgetAfter {
+			h.healed-e.at > forgetAfter || h.hasNamesake(p) || h.hasNamesake(q) {
 			continue
 		}
 		// Another member may have told it of the same verdict before p learned of that.

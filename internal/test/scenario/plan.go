@@ -49,7 +49,10 @@ const (
 	unplug kind = "unplug" // as vanish, and sending to the host fails at once
 	leave  kind = "leave"
 	pause  kind = "pause"
-	slow   kind = "slow" // each callback takes n ms
+	slow   kind = "slow"   // each callback takes n ms
+	reject kind = "reject" // by the Config.Admit of all others
+
+	namesake kind = "namesake" // a process starts with the name of place b, and is killed at the end
 
 	start        kind = "start" // with the last name and address of the place; b has its seeds, if set
 	startBare    kind = "start-without-seeds"
@@ -100,7 +103,7 @@ var (
 	startKinds = []kind{start, startBare, startMoved, startRenamed, startNew, startEarly}
 	linkKinds  = []kind{cut, oneWay, loss, delay, mtu, noPackets, noStreams, noRoute}
 	callKinds  = []kind{setMeta, broadcast, send, ask, rotate, dismiss, join, ready, publish}
-	kinds      = slices.Concat([]kind{kill, vanish, unplug, leave, pause, slow, wipe, clock, expect, await}, startKinds, linkKinds, callKinds)
+	kinds      = slices.Concat([]kind{kill, vanish, unplug, leave, pause, slow, reject, namesake, wipe, clock, expect, await}, startKinds, linkKinds, callKinds)
 )
 
 // String returns the line that parse reads, such as

@@ -80,7 +80,7 @@ func (r *run) start(at int, s *step) *process {
 		r.locked(func() { p.questions = append(p.questions, receipt{call: r.callWith(payload), at: r.now()}) })
 		return payload, nil
 	})
-	cfg := swim.Config{Name: p.name, Delegate: delegate, Logger: r.logger(p), Snapshot: p.snapshot}
+	cfg := swim.Config{Name: p.name, Delegate: delegate, Logger: r.logger(p), Snapshot: p.snapshot, Admit: r.admit(p)}
 	switch {
 	case r.plan.discover:
 		cfg.Discover = func(context.Context) ([]string, error) { return r.addresses(), nil }

@@ -14,6 +14,7 @@ type promise struct {
 
 var promises = []promise{
 	{"majority-ends", majorityEnds},
+	{"majority-needs-standing", majorityNeedsStanding},
 	{"majority-returns", majorityReturns},
 	{"no-false-failure", noFalseFailure},
 	{"pause-is-no-failure", pauseIsNoFailure},
@@ -24,6 +25,7 @@ var promises = []promise{
 	{"views-agree", func(h *history) string { return h.disagreement }},
 	{"cold-start-unites", coldStartUnites},
 	{"start-joins", startJoins},
+	{"ready-is-prompt", readyIsPrompt},
 	{"no-false-conflict", noFalseConflict},
 	{"dismissal-spreads", dismissalSpreads},
 	{"metadata-spreads", metadataSpreads},

@@ -63,6 +63,10 @@ func lastOf(h *history) *reading {
 
 var bugs = []bug{
 	{promise: "majority-ends", plan: cutOff, configure: slowProbes},
+	{promise: "majority-needs-standing", plan: "nodes=3; 1s reject a=0 for=40s; 2s pause a=0 for=10s", falsify: func(h *history) {
+		h.processes[0].majority = append(h.processes[0].majority, 23*time.Second)
+	}},
+	{promise: "ready-is-prompt", plan: "nodes=2 places=3; 1s start a=2; 1s ready a=2", configure: func(_ int, cfg *swim.Config) { cfg.MinMembers = 4 }},
 	{promise: "majority-returns", plan: cutOff, falsify: func(h *history) { h.processes[0].hasMajority = false }},
 	{promise: "no-false-failure", plan: "nodes=3; 20s meta a=0", configure: silent(0, 10*time.Second)},
 	{promise: "pause-is-no-failure", plan: "nodes=3; 1s pause a=0 for=500ms", configure: silent(0, 10*time.Second)},
@@ -268,7 +272,7 @@ func TestPlansAreAsDescribed(t *testing.T) {
 	const seeds = 1000
 	seen, large := make(map[kind]bool), 0
 	for i := range uint64(seeds) {
-		seed := i + [...]uint64{0, firstDismissingSeed, firstLayeredSeed, firstColdSeed, firstPublishingSeed, firstLoadSeed}[i%6]
+		seed := i + [...]uint64{0, firstDismissingSeed, firstLayeredSeed, firstColdSeed, firstPublishingSeed, firstLoadSeed, firstStandingSeed}[i%7]
 		p := generate(seed)
 		if back, err := parse(p.String()); err != nil || !reflect.DeepEqual(back, generate(seed)) {
 			t.Fatalf("%v\nis read as\n%v: %v", p, back, err)

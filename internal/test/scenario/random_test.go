@@ -74,7 +74,7 @@ func TestRandom(t *testing.T) {
 		} else if i%2 == 0 {
 			seeds = append(seeds, firstPublishingSeed+i/6)
 		} else {
-			seeds = append(seeds, firstLoadSeed+i/6)
+			seeds = append(seeds, firstLoadSeed+i/6, firstStandingSeed+i/6)
 		}
 	}
 	if *seedFlag != 0 {

@@ -44,6 +44,7 @@ type run struct {
 	samples    int
 	lag        time.Duration // the time for which the clock of the plan has stood still
 	background sync.WaitGroup
+	rejected   sync.Map // of names; the loops of the nodes read it
 
 	mu sync.Mutex // guards all below
 	history
@@ -109,7 +110,7 @@ func round(d time.Duration) time.Duration { return d.Round(time.Millisecond) }
 func (r *run) form() {
 	processes := r.plan.nodes
 	for _, s := range r.plan.steps {
-		if slices.Contains(startKinds, s.kind) {
+		if slices.Contains(startKinds, s.kind) || s.kind == namesake {
 			processes += len(s.a) * int(1+s.lasts/cmp.Or(s.every, never))
 		}
 	}
@@ -168,6 +169,8 @@ func (r *run) scheduleAtProcess(at time.Duration, place int, s *step) {
 		switch p := r.processAt(place); {
 		case slices.Contains(startKinds, s.kind):
 			r.start(place, s)
+		case s.kind == namesake:
+			undo = r.startNamesake(place, s)
 		case s.kind == clock:
 			r.stepClock(place, time.Duration(s.n)*time.Second)
 		case s.kind == wipe:
@@ -185,13 +188,15 @@ func (r *run) scheduleAtProcess(at time.Duration, place int, s *step) {
 			r.locked(func() { p.callback, p.slow = p.callback+takes, append(p.slow, span{r.now(), never}) })
 			undo = func() { r.locked(func() { p.callback, p.slow[i].to = p.callback-takes, r.now()+takes }) }
 		case p.pausedBy > 0: // it cannot call
+		case s.kind == reject:
+			undo = r.reject(p)
 		case s.kind == leave:
 			r.leave(p)
 		default:
 			r.call(p, s)
 		}
 	})
-	if s.kind == pause || s.kind == slow || s.kind == startEarly {
+	if slices.Contains([]kind{pause, slow, startEarly, reject, namesake}, s.kind) {
 		r.schedule(at+s.lasts, func() { undo() })
 	}
 }
@@ -260,14 +265,20 @@ func (r *run) sample() {
 			p.majority = append(p.majority, now)
 		}
 		if r.isUnfit(p) || r.samples%statsEvery == 0 && r.wasDeclaredFailed(p) && p.node.Stats().Delayed {
-			const gap = statsEvery * samplePeriod
-			if last := len(p.delayed) - 1; last >= 0 && p.delayed[last].to >= now-gap {
-				p.delayed[last].to = now + gap
-			} else {
-				r.logf("%v delays its return", p)
-				p.delayed = append(p.delayed, span{now - gap, now + gap})
-			}
+			r.noteAbsent(p)
 		}
+	}
+}
+
+// noteAbsent records that p runs, but cannot be a member at about this time.
+func (r *run) noteAbsent(p *process) {
+	now := r.now()
+	const gap = statsEvery * samplePeriod
+	if last := len(p.delayed) - 1; last >= 0 && p.delayed[last].to >= now-gap {
+		p.delayed[last].to = now + gap
+	} else {
+		r.logf("%v delays its return", p)
+		p.delayed = append(p.delayed, span{now - gap, now + gap})
 	}
 }
 

@@ -125,9 +125,9 @@ func TestRefusedChangeIsTold(t *testing.T) {
 	if len(coretest.Of(protocol.Refusal, b.Packets)) != 0 {
 		t.Errorf("who only tells of it gets %v", coretest.Describe(b.Packets))
 	}
-	// A refusal leads only to a roll call, which has nothing to refuse.
+	// A refusal gets no response.
 	b.Receive("x", wire.Message{Kind: protocol.Refusal, Payload: []byte("no"), Updates: []wire.Update{u}})
-	if len(b.Packets) != 1 || !protocol.IsRollCall(b.Packets[0].Msg) || len(b.Packets[0].Msg.Updates) > 0 {
+	if len(b.Packets) != 0 {
 		t.Errorf("%v", coretest.Describe(b.Packets))
 	}
 	if e := b.Events; len(e) != 1 || e[0].By != "x" || e[0].Seq != 0 || e[0].Text != "no" {

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/swim-go/swim/internal/core/member"
 	"github.com/swim-go/swim/internal/core/request"
 	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/protocol"
@@ -26,28 +27,25 @@ type rollCall struct {
 	// table, which limits their number. It is nil until it is needed.
 	denying map[wire.Ref]bool
 
-	// A lap visits each row once, and asks the members that have yet to give
-	// the answer which started it.
-	lapDenied bool
-	lapLeft   int      // the number of rows that it has yet to visit
-	cursor    wire.Ref // the row that was visited last
+	// changed reports that a member has changed its answer since the last round,
+	// and denied is that answer. Others have probably done the same.
+	changed, denied bool
 
+	cursor    wire.Ref      // the member that a round has asked last
 	next      time.Duration // of the next round, or step.NoDeadline
 	calmUntil time.Duration // no doubt leads to a question before
-	pingedAt  time.Duration // by a live member
 }
 
 const (
 	// maxCalls is the maximum number of members that are asked in a round.
-	maxCalls = 64
-	// lapRounds is the number of rounds of a lap in a ProbeTimeout.
-	lapRounds = 5
-	// unpingedPeriods is the number of periods without a ping after which this
-	// node may be forgotten. On average, a member gets one in each period.
-	unpingedPeriods = 5
+	maxCalls = member.LargeCluster
+	// quickRounds is the maximum number of rounds in a ProbeTimeout. A large
+	// cluster has one.
+	quickRounds = 5
 	// youngPeriods is the age up to which members may not have heard of this
-	// process yet. In a join storm, each node would otherwise ask all others.
-	youngPeriods = 30
+	// process yet. In a large cluster it is stormPeriods: if all join at once,
+	// each node would ask all others.
+	youngPeriods, stormPeriods = 2, 30
 )
 
 // Deny responds to a roll call whose sender this node does not list as live, and
@@ -57,7 +55,7 @@ func (t *Tracker) Deny(from step.Path, msg *wire.Message) bool {
 		return false
 	}
 	ref, live := t.table.FindPeer(msg.Sender.Name)
-	if live && t.table.Is(ref, msg.Sender.Name, msg.Sender.Epoch) {
+	if live && t.table.Is(ref, msg.Sender.Name, msg.Sender.Epoch) && !t.table.LocallyFailed(ref) {
 		return false
 	}
 	nack := t.out.NewResponse(from, protocol.Nack)
@@ -69,28 +67,18 @@ func (t *Tracker) Deny(from step.Path, msg *wire.Message) bool {
 // NoteMessage asks the sender of a message that gives a reason for doubt. counted
 // reports that the users saw the sender as alive before the message.
 func (t *Tracker) NoteMessage(msg *wire.Message, counted bool) {
-	if !counted && t.hasVerdict(msg) && !t.WholeLists {
-		if ref, live := t.table.FindPeer(msg.Sender.Name); live && !t.call.denying[ref] {
-			t.call.record(ref, true)
-			t.startLap(false)
-		}
-	}
-	if !t.table.Peer(t.In.From) {
+	verdict := t.hasVerdict(msg)
+	if !verdict && !t.mayBeUnknown(msg) || t.WholeLists { // memberlist's protocol has no roll calls
 		return
 	}
-	switch msg.Kind {
-	case protocol.Ping:
-		t.call.pingedAt = t.Now()
-	case protocol.Refusal:
-		if msg.Seq == 0 { // of an update, not of a join
-			t.doubt(false)
-		}
-	case protocol.Ack:
-		if t.hasVerdict(msg) {
-			t.doubt(true)
-		} else if *protocol.ViewDigest(msg) > protocol.NoView && t.isUnpinged() {
-			t.doubt(false)
-		}
+	switch ref, live := t.table.FindPeer(msg.Sender.Name); {
+	case !live || t.call.denying[ref]:
+	case verdict && !counted:
+		t.call.record(ref, true)
+		t.expect(false)
+	case msg.Kind == protocol.Ack && t.Now() >= t.call.calmUntil && t.mayAsk():
+		t.call.calmUntil = t.Now() + t.ProbeTimeout
+		t.ask(ref, t.openRequest(), verdict)
 	}
 }
 
@@ -101,21 +89,19 @@ func (t *Tracker) hasVerdict(msg *wire.Message) bool {
 	})
 }
 
-func (t *Tracker) isUnpinged() bool {
-	return t.Now()-t.call.pingedAt > unpingedPeriods*t.ProbeInterval && t.Now()-t.Born() > youngPeriods*t.ProbeInterval
-}
-
-// doubt asks the sender of the message in hand, unless its answer is known.
-func (t *Tracker) doubt(refutes bool) {
-	if t.Now() >= t.call.calmUntil && !t.call.denying[t.In.From] && t.mayAsk() {
-		t.call.calmUntil = t.Now() + t.ProbeTimeout
-		t.ask(t.In.From, t.openRequest(), refutes)
+// mayBeUnknown reports whether the sender of an ack may have no row for this node.
+// Such a member has no verdict either, only another digest.
+func (t *Tracker) mayBeUnknown(msg *wire.Message) bool {
+	digest := *protocol.ViewDigest(msg)
+	if msg.Kind != protocol.Ack || digest <= protocol.NoView || digest == t.send.Digest() {
+		return false
 	}
+	age := (t.Now() - t.Born()) / t.ProbeInterval
+	return age >= stormPeriods || age >= youngPeriods && !t.table.IsLarge()
 }
 
-// mayAsk reports whether this node wants to be listed, and its cluster has roll
-// calls.
-func (t *Tracker) mayAsk() bool { return t.table.SelfLive() && !t.refuter.Waiting() && !t.WholeLists }
+// mayAsk reports whether this node wants to be listed.
+func (t *Tracker) mayAsk() bool { return t.table.SelfLive() && !t.refuter.Waiting() }
 
 func (t *Tracker) openRequest() uint32 {
 	return t.Requests.Open(request.Request{Purpose: request.RollCall})
@@ -139,15 +125,17 @@ func (t *Tracker) ReceiveResponse(msg *wire.Message) {
 		return
 	}
 	c.record(ref, denied)
-	t.startLap(denied)
+	t.expect(denied)
 }
 
-func (t *Tracker) startLap(denied bool) {
-	c := &t.call
-	if c.lapLeft == 0 {
-		c.next = min(c.next, t.Now()+t.ProbeTimeout/lapRounds)
+// expect schedules a round among the members that have yet to give an answer.
+func (t *Tracker) expect(denied bool) {
+	pause := t.ProbeTimeout
+	if !t.table.IsLarge() {
+		pause /= quickRounds
 	}
-	c.lapDenied, c.lapLeft = denied, t.table.Span()
+	t.call.changed, t.call.denied = true, denied
+	t.call.next = min(t.call.next, t.Now()+pause)
 }
 
 func (c *rollCall) record(ref wire.Ref, denied bool) {
@@ -185,8 +173,8 @@ func (t *Tracker) numDenying() (n int) {
 // Deadline returns the time of the next round, or [step.NoDeadline].
 func (t *Tracker) Deadline() time.Duration { return t.call.next }
 
-// Tick goes on with the lap. Between laps it asks one denying member in each
-// period, since the rule of admission may change.
+// Tick runs a round. If no answer has changed, it asks only one denying member,
+// in case the rule of admission has.
 func (t *Tracker) Tick() {
 	c := &t.call
 	if t.Now() < c.next {
@@ -195,26 +183,24 @@ func (t *Tracker) Tick() {
 	c.next = t.Now() + t.ProbeInterval
 	switch {
 	case len(c.denying) == 0:
-		c.denying, c.lapLeft, c.next = nil, 0, step.NoDeadline
+		c.denying, c.next = nil, step.NoDeadline
 	case !t.mayAsk():
-	case c.lapLeft > 0:
-		c.lapLeft -= t.askNext(!c.lapDenied, maxCalls, c.lapLeft)
-		c.next = t.Now() + t.ProbeTimeout/lapRounds
+	case c.changed:
+		t.askNext(!c.denied, maxCalls)
 	default:
-		t.askNext(true, 1, t.table.Span())
+		t.askNext(true, 1)
 	}
+	c.changed = false
 }
 
-// askNext asks the next members whose last answer was a denial, or was none. It
-// stops after a number of calls or of rows, and returns the number of rows.
-func (t *Tracker) askNext(denying bool, calls, rows int) (visited int) {
+// askNext asks up to n members whose last answer was a denial, or was not.
+func (t *Tracker) askNext(denying bool, n int) {
 	c, seq := &t.call, t.openRequest()
-	for ; visited < rows && calls > 0; visited++ {
+	for i := 0; i < t.table.Span() && n > 0; i++ {
 		c.cursor = (c.cursor + 1) % wire.Ref(t.table.Span())
 		if t.table.Peer(c.cursor) && c.denying[c.cursor] == denying {
 			t.ask(c.cursor, seq, denying)
-			calls--
+			n--
 		}
 	}
-	return visited
 }

@@ -46,18 +46,19 @@ type history struct {
 
 // record has the life of one process, and all that its user saw.
 type record struct {
-	seeds   []string
-	id      int // its index in history.processes
-	place   int
-	name    string
-	epoch   uint64    // the last one
-	epochs  []uint64  // it takes another one if its clock is behind that of a predecessor
-	known   []*record // those that ran at its start, and were in its seeds or snapshot
-	life    span      // until it crashed or began to leave
-	pauses  []span
-	slow    []span
-	wrong   span   // in which it announced a wrong address
-	delayed []span // in which Stats.Delayed may have been true, or it was unfit
+	seeds    []string
+	id       int // its index in history.processes
+	place    int
+	name     string
+	epoch    uint64    // the last one
+	epochs   []uint64  // it takes another one if its clock is behind that of a predecessor
+	known    []*record // those that ran at its start, and were in its seeds or snapshot
+	life     span      // until it crashed or began to leave
+	pauses   []span
+	slow     []span
+	wrong    span   // in which it announced a wrong address
+	delayed  []span // in which Stats.Delayed may have been true, or it was unfit
+	rejected bool   // by a step of the plan, at some time
 
 	events    []event // from Node.Events, without delay
 	callbacks []event // from the Delegate

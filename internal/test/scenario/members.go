@@ -133,7 +133,7 @@ func describeFailure(p *record, e *event) string {
 func noFalseFailure(h *history) string {
 	for p, e := range h.failuresOfLiving() {
 		q, from := e.about, e.at-h.aftermath
-		if overlaps(q.pauses, from, e.at) || overlaps(q.delayed, from, e.at) {
+		if overlaps(q.pauses, from, e.at) || overlaps(q.delayed, from, e.at) || e.Restarted && h.hasNamesake(q) {
 			continue
 		}
 		if p.wrong.has(e.at) && p.isolated(e.at) && e.Member.Addr == wrongAddr(q.place) {
@@ -198,7 +198,10 @@ func goneIsDropped(h *history) string {
 				if !p.runs(from, t) || overlaps(p.pauses, from, t) {
 					continue
 				}
-				relays := func(q *record) bool { return q != p && sides.same(p, q) && p.knew(q, from) && !q.wrong.has(from) }
+				relays := func(q *record) bool {
+					excluded := (q.rejected || h.hasNamesake(q)) && overlaps(q.delayed, from, t)
+					return q != p && sides.same(p, q) && p.knew(q, from) && !q.wrong.has(from) && !excluded
+				}
 				lost := p.wrong.has(t) && p.isolated(t)
 				if limit == h.goneLimit && (lost || !slices.ContainsFunc(h.processes, relays)) {
 					continue

@@ -92,6 +92,7 @@ func (r *run) isRejected(name string) bool {
 // the metadata of p, since members only judge changes.
 func (r *run) reject(p *process) (undo func()) {
 	r.rejected.Store(p.name, true)
+	p.rejected = true
 	r.noteAbsent(p)
 	r.call(p, &step{kind: setMeta})
 	return func() { r.rejected.Delete(p.name) }

@@ -82,6 +82,17 @@ func TestInvalidRequests(t *testing.T) {
 	})
 }
 
+func TestJoinWithAnEmptyList(t *testing.T) {
+	inPair(t, func(t *testing.T, _ *pair) {
+		for _, list := range []string{"[]", "null"} {
+			status, body := request(t, `POST /v1/join {"seeds":`+list+`}`)
+			if status != 200 {
+				t.Errorf("%s: %d %s", list, status, body)
+			}
+		}
+	})
+}
+
 func TestSelectionOfAQuery(t *testing.T) {
 	inPair(t, func(t *testing.T, p *pair) {
 		name := strings.Repeat("q", control.MaxQueryNameBytes)

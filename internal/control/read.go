@@ -131,6 +131,11 @@ func decode(body []byte, request any) error {
 	} else if err != nil {
 		return Invalid("the request is not valid: %w", err)
 	}
+	// Go encodes a nil slice as null, which is not a missing field.
+	join, isJoin := request.(*Join)
+	if isJoin && len(given) > 0 && join.Seeds == nil {
+		join.Seeds = []string{}
+	}
 	return nil
 }
 

@@ -2,6 +2,7 @@ package node
 
 import (
 	"context"
+	"fmt"
 	"time"
 
 	"github.com/swim-go/swim/internal/net/address"
@@ -17,12 +18,23 @@ func (n *Node) SetAdvertise(advertise string) error {
 	if len(addr) > n.cfg.MaxAddrBytes {
 		return n.cfg.Errors.Size("address", len(addr), n.cfg.MaxAddrBytes)
 	}
-	return n.input(context.Background(), func(now time.Duration) {
+	var rejected error
+	err = n.input(context.Background(), func(now time.Duration) {
+		rejected = n.machine.AdmitAddr(addr)
+		if rejected != nil {
+			return
+		}
 		n.follows = advertise == ""
 		n.machine.SetOtherAddrs(now, nil)
 		n.machine.SetAddr(now, addr)
 	})
+	if err == nil && rejected != nil {
+		return fmt.Errorf("swim: Config.Admit rejects this node at %s: %w; %s", addr, rejected, rejectedAddrRemedy)
+	}
+	return err
 }
+
+const rejectedAddrRemedy = "use an address that Config.Admit accepts, or first change the rule on all members"
 
 // follower announces the address of the transport when it changes, for example because
 // the host gets another one by DHCP. To look at the interfaces of a host costs as much as
@@ -34,6 +46,8 @@ type follower struct {
 	looks  bool          // it is being looked at
 	last   string        // the address at the last look
 	local  bool          // it is a loopback address
+
+	rejected string // the last address that Config.Admit has rejected, to log it once
 }
 
 // followInterval is the minimum time between two looks.
@@ -86,18 +100,12 @@ func (n *Node) findAddress(check addressCheck) {
 	var others []string
 	defer func() { // also if the Transport ends this goroutine
 		_ = n.input(n.Context, func(now time.Duration) {
-			before := n.follower.last
 			if n.follower.looks = false; n.follows && check.unreached {
 				n.machine.SetOtherAddrs(now, others)
 				n.flush(nil)
 			}
-			if addr == "" || addr == before {
-				return
-			}
-			n.warnIfExposed(addr)
-			if n.follower.found(addr); n.follows && len(addr) <= n.cfg.MaxAddrBytes {
-				n.Log.Info("address of this host changed", "before", n.machine.Local().Addr, "addr", addr)
-				n.machine.SetAddr(now, addr)
+			if addr != "" && addr != n.follower.last {
+				n.followTo(now, addr)
 			}
 		})
 	}()
@@ -107,5 +115,25 @@ func (n *Node) findAddress(check addressCheck) {
 		others = n.clock.host.Addrs()
 	case !n.layers.OverMemory:
 		others = address.Others(addr, check.seen)
+	}
+}
+
+// followTo announces a new address of the transport. If Config.Admit rejects it,
+// the next look asks again: the rule or the token may change.
+func (n *Node) followTo(now time.Duration, addr string) {
+	n.warnIfExposed(addr)
+	if !n.follows || len(addr) > n.cfg.MaxAddrBytes {
+		n.follower.found(addr)
+		return
+	}
+	err := n.machine.AdmitAddr(addr)
+	switch {
+	case err == nil:
+		n.follower.found(addr)
+		n.Log.Info("address of this host changed", "before", n.machine.Local().Addr, "addr", addr)
+		n.machine.SetAddr(now, addr)
+	case addr != n.follower.rejected:
+		n.follower.rejected = addr
+		n.Log.Warn("new address of this host not announced: it is not admitted", "addr", addr, "error", err, "remedy", rejectedAddrRemedy)
 	}
 }

@@ -181,7 +181,8 @@ func (o *options) addSeeds(cfg *swim.Config) error {
 
 type discover = func(context.Context) ([]string, error)
 
-// both returns the seeds of a and b together. Either may be nil.
+// both returns the seeds of a and b together. Either may be nil. A node calls
+// each by itself, so that a silent one does not delay the other.
 func both(a, b discover) discover {
 	switch {
 	case a == nil:
@@ -190,6 +191,11 @@ func both(a, b discover) discover {
 		return a
 	}
 	return func(ctx context.Context) ([]string, error) {
+		search := address.SearchOf(ctx)
+		if search != nil {
+			search.Parts = []discover{a, b}
+			return nil, nil
+		}
 		first, errFirst := a(ctx)
 		second, errSecond := b(ctx)
 		return append(first, second...), errors.Join(errFirst, errSecond)

@@ -33,7 +33,8 @@ func (n seeking) Recognize(ctx context.Context, addr, member string, dialTime ti
 	} else {
 		a = n.askName(ctx, addr, dialTime)
 	}
-	if a.err == nil && !slices.ContainsFunc(n.snapshot.Members(), func(m snapshot.Member) bool { return m.Name == a.by && (a.welcome || !m.Former) }) {
+	sought := n.snapshot.Sought(n.cfg.Timing.ForgetAfter)
+	if a.err == nil && !slices.ContainsFunc(sought, func(m snapshot.Member) bool { return m.Name == a.by && (a.welcome || !m.Former) }) {
 		return fmt.Errorf("%w, %q; add it to the seeds if it is of this one", cause.ErrReused, a.by)
 	}
 	return a.err
@@ -50,12 +51,15 @@ func knocked(response *wire.Message) answer {
 	return answer{by: strings.Clone(response.Sender.Name), welcome: *protocol.Verdict(response) == protocol.Welcome}
 }
 
+// maxKnocks is the maximum number of packets that askName sends.
+const maxKnocks = max(seek.Knocks, int(seek.SnapshotWait/seek.KnockInterval))
+
 // askName asks for the name of the node at an address. As a join does, it tries
 // packets if a stream brings no response.
 func (n *Node) askName(ctx context.Context, addr string, dialTime time.Duration) answer {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	answers, streaming, problem := make(chan answer, seek.Knocks+1), n.layers.Streams != nil, cause.ErrUnanswered
+	answers, streaming, problem := make(chan answer, maxKnocks+1), n.layers.Streams != nil, cause.ErrUnanswered
 	timer := support.NewStoppedTimer()
 	defer timer.Stop()
 	ask := func() {
@@ -75,7 +79,10 @@ func (n *Node) askName(ctx context.Context, addr string, dialTime time.Duration)
 		}
 	}
 	for round := 0; round <= seek.Knocks || streaming; round++ {
-		if round < seek.Knocks && (round > 0 || !streaming) {
+		// If the link comes up late, TCP may repeat its request only after
+		// Ready has stopped waiting.
+		starting := streaming && round < maxKnocks && n.Elapsed() < seek.SnapshotWait && n.directory.Live() <= 1
+		if (round < seek.Knocks || starting) && (round > 0 || !streaming) {
 			if err := n.knock(ctx, addr, func(a answer) { answers <- a }); err != nil {
 				return answer{err: err}
 			}

@@ -88,6 +88,10 @@ func (s *SeedSchedule) Begin(now Situation) SeedRound {
 	return FindCluster
 }
 
+// Patience returns the shortest pause that can follow the present round if it
+// fails. A caller that waits no longer for the result begins the next on time.
+func (s *SeedSchedule) Patience() time.Duration { return min(s.pause, s.longest) * 3 / 4 }
+
 // End ends a round, and returns the pause before the next round. failed reports
 // a FindCluster in which no seed has accepted the node.
 func (s *SeedSchedule) End(now Situation, failed bool, rng *rand.Rand) time.Duration {
@@ -100,6 +104,9 @@ func (s *SeedSchedule) End(now Situation, failed bool, rng *rand.Rand) time.Dura
 	}
 	return wait*3/4 + time.Duration(rng.Int64N(int64(wait/2)+1))
 }
+
+// Settle records that a seed has accepted the node, which End may not have known.
+func (s *SeedSchedule) Settle() { s.settled = true }
 
 // LooksAround reports whether a node among that many live members does its
 // LookAround in this round.

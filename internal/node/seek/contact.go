@@ -27,6 +27,9 @@ const (
 	crowd = 32
 	// maxResponsive is the same maximum for the seeds that have responded.
 	maxResponsive = 8
+	// Lists of up to shortList seeds have shortSlots streams of their own, so
+	// that they do not wait for a crowd from another source.
+	shortList, shortSlots = 8, 16
 	// silentDialTime is the maximum time to open a stream to one of many
 	// seeds. It leaves time for the first retransmission of TCP.
 	silentDialTime = 2 * time.Second
@@ -53,54 +56,61 @@ var (
 
 // contacted is a seed that has accepted this node, or the reason why not.
 type contacted struct {
-	seed seed
-	err  error
+	seed   seed
+	err    error
+	shared bool // an earlier round has begun the attempt
 }
 
 // contact is the attempt to join one of several seeds.
 type contact struct {
 	*Joiner
-	enough   int  // the number of seeds that have to accept this node
-	decides  bool // the node takes itself for the first one if all seeds lead to it, so it makes sure
-	added    int  // the number of seeds so far; only add uses it
-	accepted atomic.Int64
+	attempts *attempts
+	before   int64 // attempts.accepted at the beginning
+	enough   int   // the number of seeds that have to accept this node
+	decides  bool  // the node takes itself for the first one if all seeds lead to it, so it makes sure
 
-	silent, responsive chan struct{} // one slot for each seed that is contacted
+	added atomic.Int64 // the number of seeds so far
 }
 
-func (j *Joiner) newContact(enough int, decides bool) *contact {
-	return &contact{Joiner: j, enough: enough, decides: decides, silent: make(chan struct{}, crowd), responsive: make(chan struct{}, maxResponsive)}
+func (j *Joiner) newContact(a *attempts, enough int) *contact {
+	return &contact{Joiner: j, attempts: a, before: a.accepted.Load(), enough: enough}
 }
 
 // add exchanges member lists with seeds until enough seeds have accepted this
 // node. The channel receives one result for each seed, and has room for all.
 // Seeds that are members of this cluster by then need not be contacted.
 func (c *contact) add(ctx context.Context, seeds []seed) <-chan contacted {
-	c.added += len(seeds)
-	results, crowded := make(chan contacted, len(seeds)), c.added > crowd
-	for i, s := range seeds {
+	// Earlier seeds get a lead of one step, however many they are.
+	earlier := int(c.added.Add(int64(len(seeds)))) - len(seeds)
+	lead := min(earlier, bootstrap.EnoughSeeds)
+	slots := c.attempts.long
+	if len(seeds) <= shortList {
+		slots = c.attempts.short
+	}
+	results := make(chan contacted, len(seeds))
+	begun, pending := c.attempts.begin(seeds, results)
+	for i, s := range begun {
 		go func() {
-			err := c.joinSeed(ctx, s, bootstrap.SeedDelay(i), crowded)
-			if err == nil {
-				c.accepted.Add(1)
-			} else if !errors.Is(err, errSkipped) && !errors.Is(err, errLate) && !errors.Is(err, cause.ErrSelf) {
+			err := c.joinSeed(ctx, s, slots, bootstrap.SeedDelay(lead+i), pending > cap(slots))
+			if err != nil && !errors.Is(err, errSkipped) && !errors.Is(err, errLate) && !errors.Is(err, cause.ErrSelf) {
 				err = c.explainSeed(s, err)
 			}
-			results <- contacted{s, err}
+			c.attempts.end(s, err)
 		}()
 	}
 	return results
 }
 
-// joinSeed joins one seed after a delay.
-func (c *contact) joinSeed(ctx context.Context, s seed, delay time.Duration, crowded bool) error {
+// joinSeed joins one seed after a delay. While the seed is silent, it takes one
+// of the slots.
+func (c *contact) joinSeed(ctx context.Context, s seed, slots chan struct{}, delay time.Duration, crowded bool) error {
 	if ctx.Err() != nil || delay > 0 && !support.Sleep(delay, ctx.Done()) {
 		return errLate
 	}
 	timer := support.NewStoppedTimer()
 	defer timer.Stop()
 	responded := make(chan struct{}, Knocks)
-	slots, dialTime := c.silent, time.Duration(0)
+	var dialTime time.Duration
 	if crowded {
 		dialTime = silentDialTime
 	}
@@ -119,14 +129,14 @@ func (c *contact) joinSeed(ctx context.Context, s seed, delay time.Duration, cro
 		case slots <- struct{}{}:
 			err := c.insist(ctx, s, dialTime)
 			<-slots
-			if !knocking || slots == c.responsive || !cause.IsBlocked(err) || c.NeedsStream {
+			if !knocking || slots == c.attempts.responsive || !cause.IsBlocked(err) || c.NeedsStream {
 				return err
 			}
 			// A seed can get a slot before it could respond to a packet,
 			// and packets may be the only way to it.
 			slots, blocked = nil, err
 		case <-responded:
-			slots, dialTime, sent, blocked = c.responsive, 0, Knocks, nil
+			slots, dialTime, sent, blocked = c.attempts.responsive, 0, Knocks, nil
 		case <-timer.C:
 		case <-ctx.Done():
 			return cmp.Or(blocked, errLate)
@@ -157,6 +167,6 @@ func (c *contact) insist(ctx context.Context, s seed, dialTime time.Duration) er
 // done reports whether a seed need not be contacted any more. A few remembered
 // members are all contacted: they may have formed clusters of their own.
 func (c *contact) done(s seed, crowded bool) bool {
-	accepted := int(c.accepted.Load())
+	accepted := int(c.attempts.accepted.Load() - c.before)
 	return accepted >= c.enough && (s.member == "" || crowded) || accepted > 0 && c.Directory.LivesAt(s.addr)
 }

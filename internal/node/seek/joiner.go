@@ -48,6 +48,8 @@ type Joiner struct {
 	// NeedsStream reports that a join in packets is impossible, as it is with
 	// Config.Merge.
 	NeedsStream bool
+	MinMembers  int           // Config.MinMembers
+	ForgetAfter time.Duration // Timing.ForgetAfter
 }
 
 // Join contacts the seeds, and returns when one of them has accepted this node.
@@ -94,7 +96,8 @@ func (j *Joiner) contactAll(ctx context.Context, texts []string) <-chan contacte
 		defer close(all)
 		var batches sync.WaitGroup
 		defer batches.Wait()
-		c := j.newContact(maxSeedAddrs, true)
+		c := j.newContact(newAttempts(), maxSeedAddrs)
+		c.decides = true
 		for found, problems := range j.resolve(ctx, texts) {
 			for _, err := range problems {
 				all <- contacted{err: err}

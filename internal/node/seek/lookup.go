@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/swim-go/swim/internal/core/bootstrap"
 	"github.com/swim-go/swim/internal/files/secret"
 	"github.com/swim-go/swim/internal/net/address"
 )
@@ -22,6 +23,9 @@ const (
 	// batchTime is the maximum time that the addresses of one seed wait for the
 	// other look-ups.
 	batchTime = 100 * time.Millisecond
+	// lookUpTimeout is the maximum time for the look-ups of a round. It leaves
+	// time to contact a late result.
+	lookUpTimeout = bootstrap.SeedTimeout / 2
 )
 
 // lookedUp is the result for the seed with an index.
@@ -29,6 +33,14 @@ type lookedUp struct {
 	index int
 	addrs []string
 	err   error
+}
+
+// sample returns the seeds in random order. If there are too many, it returns a
+// random selection, so that no seed is left out for good.
+func (j *Joiner) sample(texts []string) []string {
+	texts = slices.DeleteFunc(slices.Clone(texts), func(text string) bool { return text == "" })
+	j.Random.Shuffle(len(texts), func(a, b int) { texts[a], texts[b] = texts[b], texts[a] })
+	return texts[:min(len(texts), maxSeedAddrs)]
 }
 
 // resolve yields the addresses of all seeds, without repetitions and the

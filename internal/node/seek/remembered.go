@@ -3,28 +3,79 @@ package seek
 import (
 	"cmp"
 	"context"
+	"errors"
 	"maps"
 	"slices"
+	"sync"
+	"time"
 
+	"github.com/swim-go/swim/internal/node/cause"
 	"github.com/swim-go/swim/internal/node/snapshot"
 	"github.com/swim-go/swim/internal/node/support"
 )
 
-// remembered returns the addresses from the snapshot that are neither among the
-// given seeds nor present, in random order.
-func (s *Seeker) remembered(ctx context.Context, given []seed, present func(seed) bool) []seed {
-	latest := s.snapshot.Members()
-	members := slices.Concat(latest, earlierAddrs(s.unanswered, latest))
+// SnapshotWait is the time from its start for which a node without other members
+// waits for the live members of its snapshot. Its link may come up after it.
+const SnapshotWait = 10 * time.Second
+
+// awaited has the addresses of the snapshot's live members, while they are
+// silent and no seed has accepted this node.
+type awaited struct {
+	mu    sync.Mutex
+	addrs map[string]bool
+}
+
+// expect fills the set.
+func (a *awaited) expect(members []snapshot.Member, isOwn func(addr string) bool) {
+	addrs := make(map[string]bool)
+	for _, m := range members {
+		if !m.Former && !isOwn(m.Addr) {
+			addrs[m.Addr] = true
+		}
+	}
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.addrs = addrs
+}
+
+// note records the result of a join. A closed port or another process is a
+// response too: the member does not run there.
+func (a *awaited) note(r contacted) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	e, explained := errors.AsType[seedError](r.err)
+	switch {
+	case isListed(r.err):
+		a.addrs = nil
+	case explained && e.rank != silent, errors.Is(r.err, cause.ErrSelf):
+		delete(a.addrs, r.seed.addr)
+	}
+}
+
+// awaitsMembers reports whether a node without other members has to wait for
+// those of its snapshot.
+func (s *Seeker) awaitsMembers() bool {
+	s.awaited.mu.Lock()
+	defer s.awaited.mu.Unlock()
+	return len(s.awaited.addrs) > 0 && s.Elapsed() < SnapshotWait
+}
+
+// remembered returns the addresses from the snapshot that are not to be skipped,
+// in random order.
+func (s *Seeker) remembered(ctx context.Context, skip func(seed) bool) (found []seed) {
+	ctx, cancel := context.WithTimeout(ctx, lookUpTimeout)
+	defer cancel()
+	sought := s.snapshot.Sought(s.ForgetAfter)
+	members := slices.Concat(sought, earlierAddrs(s.unanswered.get(), sought))
 	names := make(map[string]string)
 	for _, m := range slices.Backward(members) { // live members are first, and win
-		if !present(seed{addr: m.Addr, member: m.Name}) {
+		if !skip(seed{addr: m.Addr, member: m.Name}) {
 			names[m.Addr] = cmp.Or(m.Name, m.Addr)
 		}
 	}
-	for _, g := range given {
-		delete(names, g.addr)
+	for seeds := range s.resolve(ctx, s.sample(slices.Sorted(maps.Keys(names)))) {
+		found = append(found, seeds...)
 	}
-	found, _ := s.resolveSome(ctx, slices.Sorted(maps.Keys(names)))
 	for i := range found {
 		found[i].member = names[found[i].text]
 	}

@@ -3,6 +3,7 @@ package seek
 import (
 	"context"
 	"fmt"
+	"maps"
 	"testing"
 
 	"github.com/swim-go/swim/internal/core/step"
@@ -32,38 +33,14 @@ func TestTooManySeeds(t *testing.T) {
 	s := NewSeeker(j, nil, func(context.Context) ([]string, error) { return seeds, nil }, nil)
 	seen := make(map[string]bool)
 	for range 4 {
-		found, problems := s.lookUp(t.Context())
-		if len(found) != maxSeedAddrs || len(problems) > 0 {
-			t.Fatalf("%d seeds, %v", len(found), problems)
+		r := s.begin(func(r *round) { r.lookUp(func([]seed) []seed { return nil }) })
+		<-r.done
+		if len(r.given) != maxSeedAddrs || len(r.problems) > 0 {
+			t.Fatalf("%d seeds, %v", len(r.given), r.problems)
 		}
-		for _, f := range found {
-			seen[f.addr] = true
-		}
+		maps.Copy(seen, r.given)
 	}
 	if len(seen) <= 3*maxSeedAddrs || seeds[0] != "seed0" {
 		t.Errorf("in four rounds it looks at %d of them; the first is now %s", len(seen), seeds[0])
-	}
-}
-
-func TestSeedsAndSnapshotTakeTurns(t *testing.T) {
-	seeds := func(addrs ...string) (s []seed) {
-		for _, addr := range addrs {
-			s = append(s, seed{text: addr, addr: addr})
-		}
-		return s
-	}
-	for _, test := range []struct {
-		a, b []seed
-		want string
-	}{
-		{nil, nil, "[]"},
-		{seeds("a", "b", "c", "d"), nil, "[{a a } {b b } {c c }]"},
-		{nil, seeds("x"), "[{x x }]"},
-		{seeds("a", "b", "c"), seeds("x", "y"), "[{a a } {x x } {b b }]"},
-		{seeds("a", "b"), seeds("a", "x"), "[{a a } {b b } {x x }]"},
-	} {
-		if got := fmt.Sprint(alternate(test.a, test.b, 3)); got != test.want {
-			t.Errorf("%v and %v: %s, want %s", test.a, test.b, got, test.want)
-		}
 	}
 }

@@ -64,7 +64,7 @@ func (c *contact) joinOther(ctx context.Context, s seed, dialTime time.Duration)
 		if _, undialed := errors.AsType[cause.DialError](err); undialed && c.isAlias(s) {
 			return cause.ErrSelf
 		}
-		if !errors.Is(err, cause.ErrSelf) || !c.decides || try == balancerTries {
+		if !errors.Is(err, cause.ErrSelf) || !c.decides || s.member != "" || try == balancerTries {
 			return err
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -40,6 +41,9 @@ type Keeper struct {
 
 	retries support.Retries
 	state   atomic.Pointer[State] // apart from mu, which a hung disk holds
+	// left has the elapsed time at which each former member has left: stayed
+	// if it has failed, and 0 if this process has never listed it.
+	left atomic.Pointer[map[string]time.Duration]
 
 	mu      sync.Mutex
 	last    Past // as read or written last
@@ -70,6 +74,7 @@ func Read(path, cluster, name string, now uint64) Past {
 func New(e *support.Env, d *directory.Directory, path string, p Past) *Keeper {
 	s := &Keeper{Env: e, path: path, directory: d, retries: make(support.Retries), last: p}
 	s.state.Store(&State{members: p.Members})
+	s.left.Store(new(map[string]time.Duration))
 	s.save(false)
 	return s
 }
@@ -89,6 +94,41 @@ func (s *Keeper) Members() []Member {
 		return nil
 	}
 	return s.state.Load().members
+}
+
+// stayed is the time of departure of a member that has not left.
+const stayed = time.Duration(math.MaxInt64)
+
+// Sought returns the remembered members, without those that left more than
+// forgetAfter ago: their hosts may have another use by now. The file does not
+// tell how or when a former member went, so it counts as having left at the
+// start of this node.
+func (s *Keeper) Sought(forgetAfter time.Duration) []Member {
+	if s == nil {
+		return nil
+	}
+	left, earliest := *s.left.Load(), s.Elapsed()-forgetAfter
+	return slices.DeleteFunc(slices.Clone(s.Members()), func(m Member) bool { return m.Former && left[m.Name] < earliest })
+}
+
+// noteDepartures updates s.left for the members of the next snapshot.
+func (s *Keeper) noteDepartures(members []Member) {
+	before, left := *s.left.Load(), make(map[string]time.Duration)
+	for _, m := range members {
+		if !m.Former {
+			continue
+		}
+		listed := s.directory.Peers([]string{m.Name})
+		switch {
+		case len(listed) == 0:
+			left[m.Name] = before[m.Name]
+		case listed[0].Member.State == wire.Left:
+			left[m.Name] = s.Elapsed() - time.Since(listed[0].Since)
+		default:
+			left[m.Name] = stayed
+		}
+	}
+	s.left.Store(&left)
 }
 
 // Has reports whether a member in the snapshot has that name.
@@ -134,6 +174,7 @@ func (s *Keeper) save(always bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	p := s.present()
+	s.noteDepartures(p.Members)
 	if p.equal(&s.last) && !s.failing && !always {
 		return
 	}

@@ -200,3 +200,85 @@ func TestLoadBalancerAsSeed(t *testing.T) {
 		})
 	}
 }
+
+// The link of a node may come up after its start. Members that cannot run are no
+// reason to wait.
+func TestReadyWaitsForSilentMembersOfTheSnapshot(t *testing.T) {
+	const s = time.Second
+	for name, test := range map[string]struct {
+		left, killed, packets bool
+		silence, ready        time.Duration
+		want                  string
+	}{
+		"late link":       {silence: 5 * s, ready: 5 * s, want: "a b"},
+		"nearly too late": {silence: 9 * s, ready: 9 * s, want: "a b"},
+		"no streams":      {packets: true, silence: 8 * s, ready: 8 * s, want: "a b"},
+		"no link":         {silence: time.Hour, ready: 10 * s, want: "a"},
+		"former member":   {left: true, silence: time.Hour, ready: 2 * s, want: "a"},
+		"closed port":     {killed: true, want: "a"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			keeping(t, func(k *keeper) {
+				if test.packets {
+					k.configure = func(c *swim.Config) { c.Transport = struct{ swim.Transport }{c.Transport} }
+				}
+				nodes := k.form("a", "b")
+				if test.left {
+					k.stop(nodes[1])
+				}
+				k.stop(nodes[0])
+				if test.killed {
+					_ = nodes[1].Close()
+				} else {
+					k.Isolate("a")
+					defer time.AfterFunc(test.silence, k.Heal).Stop()
+				}
+				a, began := k.start("a"), time.Now()
+				err := k.ready(a, test.ready+3*s/2)
+				if err != nil || time.Since(began) < test.ready || liveNames(a) != test.want {
+					k.Errorf("after %v it lists %s: %v", time.Since(began), liveNames(a), err)
+				}
+			})
+		})
+	}
+}
+
+// A host that has left may found another cluster. One that has failed may be
+// behind a long partition.
+func TestMemberThatLeftIsSoughtDuringForgetAfter(t *testing.T) {
+	const forgetAfter = time.Minute
+	for name, test := range map[string]struct {
+		fails, restart bool
+		after          time.Duration
+		want           string
+	}{
+		"in time":          {after: forgetAfter - 10*time.Second, want: "a b c"},
+		"late":             {after: forgetAfter + time.Second, want: "a b"},
+		"restart, in time": {restart: true, after: forgetAfter - 10*time.Second, want: "a b c"},
+		"restart, late":    {restart: true, after: forgetAfter + time.Second, want: "a b"},
+		"failed":           {fails: true, after: 2 * forgetAfter, want: "a b c"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			keeping(t, func(k *keeper) {
+				k.configure = func(c *swim.Config) { c.Timing.ForgetAfter, c.Timing.SeedInterval = forgetAfter, 5*time.Second }
+				nodes := k.form("a", "b", "c")
+				k.pass(forgetAfter / 2)
+				if !test.fails {
+					k.stop(nodes[2])
+				}
+				_ = nodes[2].Close()
+				if test.restart {
+					k.pass(2 * forgetAfter)
+					k.stop(nodes[0])
+					nodes[0] = k.start("a")
+				}
+				k.pass(test.after)
+				k.network.start("c")
+				k.pass(10 * time.Second)
+				if liveNames(nodes[0]) != test.want {
+					k.Errorf("a lists %s, want %s", liveNames(nodes[0]), test.want)
+				}
+			})
+		})
+	}
+}

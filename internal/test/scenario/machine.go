@@ -91,6 +91,9 @@ func (r *run) sought(p *process) (found []*process) {
 	for _, q := range r.living() {
 		i := slices.IndexFunc(past, func(m remembered) bool { return m.Name == q.name && m.Addr == q.socket.host.addr })
 		_, lists := q.node.Member(p.name)
+		if i >= 0 && past[i].Former && !r.seeksFormer(p, q.name) {
+			continue
+		}
 		if i >= 0 && (!past[i].Former || lists || slices.ContainsFunc(q.remembers(), func(m remembered) bool { return m.Name == p.name })) {
 			found = append(found, q)
 		}

@@ -246,6 +246,7 @@ func TestReadyWaitsForSilentMembersOfTheSnapshot(t *testing.T) {
 // A host that has left may found another cluster. One that has failed may be
 // behind a long partition.
 func TestMemberThatLeftIsSoughtDuringForgetAfter(t *testing.T) {
+	testenv.Slow(t)
 	const forgetAfter = time.Minute
 	for name, test := range map[string]struct {
 		fails, restart bool

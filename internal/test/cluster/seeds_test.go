@@ -10,6 +10,7 @@ import (
 
 	"github.com/swim-go/swim"
 	"github.com/swim-go/swim/internal/net/address"
+	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/seeds"
 )
 
@@ -61,6 +62,7 @@ func TestDiscoverThatTakesAllItsTime(t *testing.T) {
 // A silent source delays neither the first attempt at another source, nor the
 // later ones.
 func TestSilentSourceDelaysNoOther(t *testing.T) {
+	testenv.Slow(t)
 	useSlowDNS(t)
 	const live, own = "10.0.0.1:1", "10.0.0.2:1"
 	var vanished []string

@@ -2,7 +2,6 @@ package node
 
 import (
 	"context"
-	"fmt"
 	"time"
 
 	"github.com/swim-go/swim/internal/net/address"
@@ -18,20 +17,15 @@ func (n *Node) SetAdvertise(advertise string) error {
 	if len(addr) > n.cfg.MaxAddrBytes {
 		return n.cfg.Errors.Size("address", len(addr), n.cfg.MaxAddrBytes)
 	}
-	var rejected error
-	err = n.input(context.Background(), func(now time.Duration) {
-		rejected = n.machine.AdmitAddr(addr)
-		if rejected != nil {
-			return
+	return n.input(context.Background(), func(now time.Duration) {
+		// It is no error: the user may be about to set a token for the address.
+		if err := n.machine.AdmitAddr(addr); err != nil {
+			n.Log.Warn("announcing an address that Config.Admit rejects", "addr", addr, "error", err, "remedy", rejectedAddrRemedy)
 		}
 		n.follows = advertise == ""
 		n.machine.SetOtherAddrs(now, nil)
 		n.machine.SetAddr(now, addr)
 	})
-	if err == nil && rejected != nil {
-		return fmt.Errorf("swim: Config.Admit rejects this node at %s: %w; %s", addr, rejected, rejectedAddrRemedy)
-	}
-	return err
 }
 
 const rejectedAddrRemedy = "use an address that Config.Admit accepts, or first change the rule on all members"

@@ -2,7 +2,6 @@ package cluster_test
 
 import (
 	"errors"
-	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -49,19 +48,27 @@ func TestNodeAnnouncesOnlyAdmittedAddresses(t *testing.T) {
 		a := k.start("a", rejectingAddr("other"), func(c *swim.Config) {
 			c.Transport = claiming{c.Transport, func() string { return addr.Load().(string) }}
 		})
-		err := a.SetAdvertise("other")
-		if err == nil || !strings.Contains(err.Error(), "another network") {
-			k.Errorf("SetAdvertise: %v", err)
-		}
 		addr.Store("other")
 		k.pass(10 * time.Second)
 		if a.Local().Addr != "a" || k.log.Count("not admitted") != 1 {
 			k.Errorf("it announces %s:\n%s", a.Local().Addr, k.log)
 		}
-		err = a.SetToken("any network")
+		err := a.SetToken("any network")
 		k.pass(5 * time.Second)
 		if err != nil || a.Local().Addr != "other" {
 			k.Errorf("with a token it announces %s: %v", a.Local().Addr, err)
+		}
+	})
+}
+
+// A program may set the token for its new address afterwards.
+func TestSetAdvertiseOnlyWarnsOfARejectedAddress(t *testing.T) {
+	keeping(t, func(k *keeper) {
+		a := k.start("a", rejectingAddr("other"))
+		err := a.SetAdvertise("other")
+		k.pass(time.Second)
+		if err != nil || a.Local().Addr != "other" || k.log.Count("Config.Admit rejects") != 1 {
+			k.Errorf("it announces %s: %v\n%s", a.Local().Addr, err, k.log)
 		}
 	})
 }

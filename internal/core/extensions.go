@@ -35,6 +35,9 @@ func (m *Machine) onTargetChosen(found bool) {
 	if m.health.Isolated() {
 		m.giveUpMembers()
 	}
+	if m.partition.Alone() {
+		m.reconnects.Schedule()
+	}
 	for _, ref := range m.router.ExtraTargets(m.partition.Alone(), m.probes.periodic.ref) {
 		m.probeNow(ref)
 	}

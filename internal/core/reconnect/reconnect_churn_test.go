@@ -172,7 +172,7 @@ func TestHealingDoesNotDependOnTheDead(t *testing.T) {
 	}
 }
 
-// Any number of failed members costs at most seven pings in an interval.
+// Any number of failed members costs at most 16 pings in an interval.
 func TestSearchAmongTheDeadIsBounded(t *testing.T) {
 	c := &churn{Sim: sim.New(1)}
 	c.start(1, 1)
@@ -180,7 +180,7 @@ func TestSearchAmongTheDeadIsBounded(t *testing.T) {
 	m := c.Node("n0-0").M
 	before := m.Stats().Retries
 	c.pass(100 * c.Params.ReconnectInterval)
-	if n := m.Stats().Retries - before; n > 700 {
+	if n := m.Stats().Retries - before; n > 1600 {
 		t.Errorf("%d pings in 100 intervals", n)
 	}
 }

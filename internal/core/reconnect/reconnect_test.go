@@ -62,7 +62,7 @@ func TestFailedMembersAreAskedAfter(t *testing.T) {
 			t.Errorf("%s is not told: %+v", s.Msg.Target, u)
 		}
 	}
-	// every 7.5 to 12.5 s
+	// every 10 s
 	if n := asked["c"] + asked["d"]; n < 96 || n > 160 || asked["c"] < 20 || asked["d"] < 20 || len(asked) != 2 {
 		t.Errorf("pinged in 20 minutes: %v", asked)
 	}

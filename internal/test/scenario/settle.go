@@ -45,10 +45,6 @@ func (r *run) settle() {
 	})
 }
 
-// fewFailed is the number of failed members that a node pings within
-// agreeLimit.
-const fewFailed = 4
-
 // fewSeekers is the number of members that look at their seeds in each
 // SeedInterval. In a larger cluster, a seed that only one has waits longer.
 const fewSeekers = 4
@@ -62,11 +58,9 @@ func (r *run) isSplit(cold bool) bool {
 		missing, sought := missingAt(p.node), r.sought(p)
 		for _, q := range living {
 			m, ok := p.node.Member(q.name)
-			// A new process without seeds waits for its turn among the failed members.
-			soon := m.Epoch == q.node.Local().Epoch || len(missing) <= fewFailed
 			seeks := slices.Contains(p.seeds, q.socket.host.addr) && len(p.node.Members()) <= fewSeekers || slices.Contains(sought, q)
 			wanted := m.State != swim.Left || slices.ContainsFunc(missing, func(other swim.Peer) bool { return other.Name == q.name })
-			if r.plan.discover || seeks || !cold && ok && soon && m.Addr == q.socket.host.addr && wanted && !r.hasLeft(m) {
+			if r.plan.discover || seeks || !cold && ok && m.Addr == q.socket.host.addr && wanted && !r.hasLeft(m) {
 				known.join(p.record, q.record)
 			}
 		}

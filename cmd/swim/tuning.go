@@ -24,7 +24,7 @@ var tunings = []tuning{
 	{"Timing.RetransmitMult", "retransmit-mult", "`factor` for how often an update is sent; increase it for lossy networks"},
 	{"Timing.SuspicionMult", "suspicion-mult", "`factor` for the time that a suspect has to respond; increase it if virtual machines pause, or if healthy members fail on overloaded hosts"},
 	{"Timing.ReturnDelay", "return-delay", "`time` that this member waits before it returns, after it was declared failed repeatedly, or -1 for none"},
-	{"Timing.ReconnectInterval", "reconnect-interval", "`time` between two attempts to reach failed members, or -1 for off"},
+	{"Timing.ReconnectInterval", "reconnect-interval", "`time` for one round of pings to failed members, or -1 for off"},
 	{"Timing.SyncInterval", "sync-interval", "`time` between two comparisons of the member list, or -1 for off; only these comparisons find all updates that gossip missed"},
 	{"Timing.SeedInterval", "seed-interval", "`time` between two look-ups of the seeds, or -1 for off"},
 	{"Timing.ForgetAfter", "forget-after", "`time` for which failed and departed members are listed"},

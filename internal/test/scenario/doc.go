@@ -12,9 +12,8 @@
 // Two processes are in contact if each can answer the other, by packets or over
 // streams. A one-way cut ends that, and so does a pause, unless a request waits
 // up to 5 s for its end. The bounds after healing assume that the processes
-// find each other soon. Without seeds, a node pings one failed member in 10 s,
-// and the bounds are for up to four. Four members look at their seeds in each
-// SeedInterval, so a seed that few of them have takes longer.
+// find each other soon. Four members look at their seeds in each SeedInterval,
+// so a seed that few of them have takes longer.
 //
 // Most plans have 2 to 40 nodes. Faults last up to 2 minutes, 10 with WAN.
 // Streams stall but lose no data, and no two processes share an address at the

@@ -39,6 +39,10 @@ func Credential(msg *wire.Message, known *wire.Member) int {
 	return i
 }
 
+// Undescribed is the reason in a [Refusal] to a sender that is unknown, and has
+// sent no update about itself.
+const Undescribed = "nothing is known of it"
+
 // KnockDigests is the payload of a knock. A response has at most three times
 // the size of its request, so this leaves room for the longest name.
 var KnockDigests = Padding(128)

@@ -129,3 +129,35 @@ func TestLateAckDoesNotAgree(t *testing.T) {
 		}
 	}
 }
+
+// A node that had to refute may have missed changes.
+func TestAccusationEndsAgreement(t *testing.T) {
+	b := coretest.New(t)
+	b.Meet("x")
+	ackWithDigest(b, true)
+	b.Gossip("x", coretest.Update("self", 0, wire.Failed, "x"))
+	if b.M.Agrees() {
+		t.Error("the agreement still holds")
+	}
+}
+
+// The members ack with other digests, but no exchange of lists succeeds.
+func TestFailingExchangesBecomeRare(t *testing.T) {
+	b := coretest.New(t)
+	b.Meet("b", "c", "d")
+	var began []time.Duration
+	for b.Now < time.Minute {
+		packets := coretest.Plain(b.Until(b.Now + 50*time.Millisecond))
+		b.M.PollAgreement(b.Now, 0)
+		b.Collect()
+		for _, ping := range coretest.Of(protocol.Ping, append(packets, b.Packets...)) {
+			b.Receive(ping.Msg.Target, wire.Message{Kind: protocol.Ack, Seq: ping.Msg.Seq, Cursor: 99})
+			if len(coretest.Of(protocol.Sync, b.Packets)) > 0 {
+				began = append(began, b.Now)
+			}
+		}
+	}
+	if len(began) < 3 || len(began) > 21 || began[0] < 500*time.Millisecond || began[2] > time.Second {
+		t.Errorf("exchanges began at %v", began)
+	}
+}

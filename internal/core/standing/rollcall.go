@@ -33,7 +33,7 @@ type rollCall struct {
 
 	cursor    wire.Ref      // the member that a round has asked last
 	next      time.Duration // of the next round, or step.NoDeadline
-	calmUntil time.Duration // no doubt leads to a question before
+	calmUntil time.Duration // the earliest time for a call between rounds
 }
 
 const (
@@ -67,6 +67,7 @@ func (t *Tracker) Deny(from step.Path, msg *wire.Message) bool {
 // NoteMessage asks the sender of a message that gives a reason for doubt. counted
 // reports that the users saw the sender as alive before the message.
 func (t *Tracker) NoteMessage(msg *wire.Message, counted bool) {
+	t.noteRelayed(msg)
 	verdict := t.hasVerdict(msg)
 	if !verdict && !t.mayBeUnknown(msg) || t.WholeLists { // memberlist's protocol has no roll calls
 		return
@@ -79,6 +80,17 @@ func (t *Tracker) NoteMessage(msg *wire.Message, counted bool) {
 	case msg.Kind == protocol.Ack && t.Now() >= t.call.calmUntil && t.mayAsk():
 		t.call.calmUntil = t.Now() + t.ProbeTimeout
 		t.ask(ref, t.openRequest(), verdict)
+	}
+}
+
+// noteRelayed gives the target of a relayed ack the answer of the relay. No roll
+// call may reach the target, and the two share their updates.
+func (t *Tracker) noteRelayed(msg *wire.Message) {
+	if len(t.call.denying) == 0 || msg.Kind != protocol.Ack || !t.table.Peer(t.In.From) {
+		return
+	}
+	if target, live := t.table.FindPeer(msg.Target); live {
+		t.call.record(target, t.call.denying[t.In.From])
 	}
 }
 
@@ -149,19 +161,24 @@ func (c *rollCall) record(ref wire.Ref, denied bool) {
 	c.denying[ref] = true
 }
 
-// NoteChange follows the change of a member. While others deny this node, so does
-// a new member until it is asked: it has its list from them.
+// NoteChange follows the change of a member. While any member denies this node, a
+// new process counts only after it has been asked: all that start later reject an
+// expired token.
 func (t *Tracker) NoteChange(ref wire.Ref, before *wire.Member) {
 	switch {
 	case !t.table.Peer(ref):
 		t.call.record(ref, false)
-	case !protocol.Live(before.State) && 2*len(t.call.denying) >= t.table.Peers():
+	case len(t.call.denying) > 0 && !t.table.Is(ref, before.Name, before.Epoch):
 		t.call.record(ref, true)
+		t.expect(false)
 	}
 }
 
-// numDenying returns the number of alive members that do not list this node.
-func (t *Tracker) numDenying() (n int) {
+// NumDenying returns the number of live members that do not list this node.
+func (t *Tracker) NumDenying() int { return len(t.call.denying) }
+
+// numAliveDenying returns the number of alive members that do not list this node.
+func (t *Tracker) numAliveDenying() (n int) {
 	for ref := range t.call.denying {
 		if t.table.Row(ref).SeenAlive() {
 			n++

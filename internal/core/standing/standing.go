@@ -79,7 +79,7 @@ func (t *Tracker) At(now time.Duration) Standing {
 	s := Standing{Silence: t.health.Unanswered() + max(now-t.Now(), 0)}
 	// The event step.Isolated only follows with the next probe.
 	silent := t.health.Isolated() || s.Silence > params.IsolationPeriods*t.ProbeInterval
-	alive, denying := 1+t.table.NumSeenAlive(), t.numDenying()
+	alive, denying := 1+t.table.NumSeenAlive(), t.numAliveDenying()
 	switch {
 	case !t.table.SelfLive():
 		s.Reason = Left

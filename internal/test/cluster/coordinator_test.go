@@ -59,10 +59,15 @@ func TestCoordinatorsOverlap(t *testing.T) {
 			time.Sleep(20 * time.Second)
 			c.Network.Heal()
 		}, time.Second},
+		{"second name returns", 5, func(c cluster) {
+			c.Network.Isolate("node-1")
+			time.Sleep(40 * time.Second)
+			c.Network.Heal()
+		}, time.Second},
 		{"pause", 5, func(c cluster) {
 			c.Pause(0)
 			time.AfterFunc(15*time.Second, func() { c.Resume(0) })
-		}, time.Second},
+		}, tick}, // for its return
 		{"rejected return", 5, func(c cluster) {
 			_ = c.Nodes[0].SetMeta("new")
 			c.Network.Isolate("node-0")

@@ -154,7 +154,7 @@ func startJoins(h *history) string {
 func noFalseConflict(h *history) string {
 	for _, p := range h.processes {
 		for _, e := range p.events {
-			if e.Kind == swim.EventConflict && !h.hasNamesake(p) && h.always(p.life.from-h.aftermath, e.at, func(ph *phase) bool { return ph.quality == good && !ph.paused }) {
+			if e.Kind == swim.EventConflict && e.at < h.nameShared(p).from && h.always(p.life.from-h.aftermath, e.at, func(ph *phase) bool { return ph.quality == good && !ph.paused }) {
 				return fmt.Sprintf("at %v, %v reports a conflict with the process at %s", round(e.at), p, e.Member.Addr)
 			}
 		}

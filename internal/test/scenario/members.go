@@ -133,7 +133,7 @@ func describeFailure(p *record, e *event) string {
 func noFalseFailure(h *history) string {
 	for p, e := range h.failuresOfLiving() {
 		q, from := e.about, e.at-h.aftermath
-		if overlaps(q.pauses, from, e.at) || overlaps(q.delayed, from, e.at) || e.Restarted && h.hasNamesake(q) {
+		if overlaps(q.pauses, from, e.at) || overlaps(q.delayed, from, e.at) || e.Restarted && e.at >= h.nameShared(q).from {
 			continue
 		}
 		if p.wrong.has(e.at) && p.isolated(e.at) && e.Member.Addr == wrongAddr(q.place) {
@@ -199,7 +199,7 @@ func goneIsDropped(h *history) string {
 					continue
 				}
 				relays := func(q *record) bool {
-					excluded := (q.rejected || h.hasNamesake(q)) && overlaps(q.delayed, from, t)
+					excluded := (q.rejected || t >= h.nameShared(q).from) && overlaps(q.delayed, from, t)
 					return q != p && sides.same(p, q) && p.knew(q, from) && !q.wrong.has(from) && !excluded
 				}
 				lost := p.wrong.has(t) && p.isolated(t)
@@ -350,7 +350,7 @@ func failureIsTold(h *history) string {
 	for p, e := range h.failuresOfLiving() {
 		q := e.about
 		if !h.settled() || !p.survived() || !q.survived() || p.isolated(e.at) || overlaps(q.delayed, e.at-h.aftermath, e.at) ||
-			h.healed-e.at > forgetAfter || h.hasNamesake(p) || h.hasNamesake(q) {
+			h.healed-e.at > forgetAfter || e.at < h.nameShared(p).to || e.at < h.nameShared(q).to || e.Restarted && e.at >= h.nameShared(q).from {
 			continue
 		}
 		// Another member may have told it of the same verdict before p learned of that.

@@ -60,7 +60,7 @@ func broadcastOrGap(h *history) string {
 		}
 		lost := make(map[*record]int)
 		for _, c := range broadcasts {
-			if !p.survived() || c.by == p || c.err != nil || index(p.heard, c) >= 0 || h.hasNamesake(p) || h.hasNamesake(c.by) {
+			if !p.survived() || c.by == p || c.err != nil || index(p.heard, c) >= 0 || c.from < max(h.nameShared(p).to, h.nameShared(c.by).to) {
 				continue
 			}
 			if !p.knew(c.by, c.from) || !c.by.knew(p, c.from) || !h.leftTrace(c) || !c.by.survived() && h.stepped > c.from {

@@ -38,7 +38,12 @@ func (g *generator) standing() plan {
 func (g *generator) deployment() {
 	gap, how := g.between(100*time.Millisecond, 2*time.Second), pick(g, start, startMoved, startNew)
 	var at time.Duration
-	for _, place := range g.Perm(g.places)[:min(g.places, 10)] {
+	places := g.Perm(g.places)[:min(g.places, 10)]
+	if g.places > 3 && g.IntN(3) == 0 { // one stays, and the new processes reject it
+		g.add(step{kind: reject, a: places[:1], lasts: time.Minute})
+		places = places[1:]
+	}
+	for _, place := range places {
 		at += gap
 		g.add(step{at: at, kind: leave, a: []int{place}})
 		at += gap
@@ -115,10 +120,24 @@ func (r *run) startNamesake(at int, s *step) (undo func()) {
 	}
 }
 
-// hasNamesake reports whether the plan gave the name of p to a second place.
-func (h *history) hasNamesake(p *record) bool {
-	return slices.ContainsFunc(h.processes, func(q *record) bool { return q.name == p.name && q.place != p.place })
+// nameShared returns the time in which a second place had the name of p, until the
+// aftermath of its return. If none had, it ends before all times, and begins after.
+func (h *history) nameShared(p *record) span {
+	shared := span{never, -never}
+	for _, q := range h.processes {
+		if q.name != p.name || q.place == p.place {
+			continue
+		}
+		end := min(p.life.to, q.life.to)
+		if len(p.delayed) > 0 {
+			end = max(end, p.delayed[len(p.delayed)-1].to)
+		}
+		shared = span{min(shared.from, max(p.life.from, q.life.from)), max(shared.to, end+h.aftermath)}
+	}
+	return shared
 }
+
+func faultless(ph *phase) bool { return ph.quality == good && !ph.paused }
 
 // majorityNeedsStanding counts the processes that have listed a node at any
 // moment of the last majorityLimit, or that are about to hear of it.
@@ -135,7 +154,6 @@ func majorityNeedsStanding(h *history) string {
 					listers++
 				}
 			}
-			faultless := func(ph *phase) bool { return ph.quality == good && !ph.paused }
 			if listers <= h.size/2 && p.runs(from, t) && h.always(from, t, faultless) {
 				return fmt.Sprintf("at %v, Majority(%d) is true on %v, which only %d have listed in %v", round(t), h.size, p, listers, h.majorityLimit)
 			}
@@ -148,11 +166,13 @@ func majorityNeedsStanding(h *history) string {
 func readyIsPrompt(h *history) string {
 	for _, c := range h.callsOf("Ready") {
 		p, by := c.by, c.from+h.readyLimit
-		if !p.runs(c.from, by) || !h.calm(c.from, by, good) || h.someEnded(c.from-h.aftermath, by, "Leave") {
+		from := c.from - h.aftermath
+		delays := func(q *record) bool { return (q == p || !q.rejected) && overlaps(q.delayed, from, by) }
+		if !p.runs(c.from, by) || !h.always(from, by, faultless) || slices.ContainsFunc(h.processes, delays) || h.someEnded(from, by, "Leave") {
 			continue
 		}
 		leadsIn := func(q *record) bool {
-			return q != p && q.runs(c.from, by) && (slices.Contains(p.known, q) || together(p, q, c.from, by))
+			return q != p && !q.rejected && q.runs(c.from, by) && (slices.Contains(p.known, q) || together(p, q, c.from, by))
 		}
 		if slices.ContainsFunc(h.processes, leadsIn) && (c.err != nil || c.span.to > by) {
 			return fmt.Sprintf("the %v returns %v after %v", c, c.err, round(c.span.to-c.from))

@@ -32,7 +32,7 @@ func (m *Machine) onTargetChosen(found bool) {
 		m.partition.NoteNoTarget()
 		return
 	}
-	if m.health.Isolated() {
+	if m.health.Isolated() && !m.partition.InGrace() {
 		m.giveUpMembers()
 	}
 	if m.partition.Alone() {
@@ -41,6 +41,7 @@ func (m *Machine) onTargetChosen(found bool) {
 	for _, ref := range m.router.ExtraTargets(m.partition.Alone(), m.probes.periodic.ref) {
 		m.probeNow(ref)
 	}
+	m.probeSuccessor()
 }
 
 // onPing runs when this node acks a ping. It adds to the ack what has to come

@@ -39,6 +39,7 @@ type Tracker struct {
 
 	recent     recent
 	prolonged  prolonged
+	outage     outage
 	hadContact bool
 	answerer   wire.Ref // the member that answered last, or wire.Self
 	msg        evidence

@@ -74,5 +74,5 @@ func (c *Tracker) PairDeadline() time.Duration {
 	if c.suspicions.NumPaused() == c.suspicions.Len() { // no suspicion rules out a pause
 		wait = max(wait, c.PauseGrace)
 	}
-	return max(c.send.AskedAt()+wait+c.ProbeTimeout, c.askedAgain(), c.Now())
+	return max(c.send.AskedAt()+wait+c.ProbeTimeout, c.askedAgain(), c.graceEnd(), c.Now())
 }

@@ -11,6 +11,7 @@
 //	localstate.go  may a joining member count at once?  majority-returns
 //	isolation.go   what if no member answers?           alone-is-known
 //	deferral.go    when are all members given up?       pause-is-no-failure
+//	outage.go      has OutageGrace passed?              no-false-failure
 //
 // Invariants:
 //   - A local state is suspect or failed, and is not gossiped as a state.

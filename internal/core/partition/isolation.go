@@ -114,8 +114,12 @@ func (c *Tracker) endIsolation() {
 	}
 }
 
-// CheckContact isolates this node if no member has answered for too long.
+// CheckContact isolates this node if no member has answered for too long. It
+// runs at the start of each period.
 func (c *Tracker) CheckContact() {
+	if !c.inOutage() {
+		c.outage = outage{since: c.Now()}
+	}
 	if c.isCutOff() {
 		c.Isolate()
 	}

@@ -16,7 +16,9 @@ import (
 func (sn *Sender) FinalProbe(ref wire.Ref, streamedAt time.Duration, contact wire.Ref) {
 	if !sn.FewPackets {
 		sn.NotifySuspect(ref)
-		if sn.router.TriesStreams() || sn.suspicions.SeeksCause(ref) {
+		// After an outage, packets may wait in a connection that has yet to recover.
+		afterOutage := sn.OutageGrace > 0 && sn.Cfg.Streams
+		if afterOutage || sn.router.TriesStreams() || sn.suspicions.SeeksCause(ref) {
 			sn.PingStream(ref, sn.suspicions.NextStream(ref))
 		}
 	}

@@ -84,7 +84,7 @@ func (q *Set) StartFinalProbe(ref wire.Ref, streamedAt time.Duration, contact wi
 // this process.
 func (q *Set) RepeatFinalProbes() {
 	for _, s := range q.heap {
-		if q.Now() < s.began+params.AlonePeriods*q.ProbeInterval { // the pauses may never end
+		if q.Now() < s.began+q.OutageGrace+params.AlonePeriods*q.ProbeInterval { // the pauses may never end
 			s.final = finalProbes{}
 		}
 	}

@@ -41,7 +41,7 @@ func (m *Machine) onTargetChosen(found bool) {
 	for _, ref := range m.router.ExtraTargets(m.partition.Alone(), m.probes.periodic.ref) {
 		m.probeNow(ref)
 	}
-	m.probeSuccessor()
+	m.sweep.ProbeSuccessor(m.probeNow)
 }
 
 // onPing runs when this node acks a ping. It adds to the ack what has to come

@@ -5,6 +5,7 @@ import (
 
 	"github.com/swim-go/swim/internal/core/params"
 	"github.com/swim-go/swim/internal/core/step"
+	"github.com/swim-go/swim/wire"
 )
 
 // outage is a time in which no member answers this node. With an OutageGrace,
@@ -69,3 +70,16 @@ func (c *Tracker) graceEnd() time.Duration {
 
 // InGrace reports whether it is too early to give up members that are silent.
 func (c *Tracker) InGrace() bool { return c.Now() < c.graceEnd() }
+
+// ProbeSuccessor calls probe for the ring successor, if there is an OutageGrace.
+// It runs in each period: the grace counts from the first unanswered probe, so
+// the wait for that probe adds to the time in which a vanished host is found.
+func (c *Sweep) ProbeSuccessor(probe func(wire.Ref)) {
+	if c.OutageGrace == 0 || c.FewPackets || c.health.Isolated() {
+		return
+	}
+	ref := c.router.Successor()
+	if ref != wire.Self {
+		probe(ref)
+	}
+}

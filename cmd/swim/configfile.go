@@ -137,7 +137,7 @@ func (o *options) setFromFile(s setting) error {
 			if err == nil && number == math.Trunc(number) && math.Abs(number) < exact {
 				s.value = strconv.FormatInt(int64(number), 10) // 2.0 and 1e3 are whole numbers
 			}
-		case *duration: // its error asks for the unit
+		case *duration, *optionalDuration: // its error asks for the unit
 		default:
 			o.reviewBareText(s)
 		}

@@ -62,6 +62,7 @@ func TestSettingsAreTakenAsWritten(t *testing.T) {
 		{"-min-members 010", "", "MinMembers:10 ", ""},
 		{"-min-members 0x10", "", "MinMembers:16 ", ""},
 		{"", `{"stream-bytes": 33554432}`, "StreamBytes:33554432 ", ""},
+		{"", `{"outage-grace": "11s"}`, "OutageGrace:11s", ""},
 		{"", `{"pause-grace": -1, "disable-crash-detection": true}`, "DisableCrashDetection:true PauseGrace:-1ns", ""},
 		{"-disable-crash-detection=false", `{"disable-crash-detection": true}`, "DisableCrashDetection:false", ""},
 		{"-probe-timeout 2s -preset wan", "", fmt.Sprintf("ProbeInterval:%v ProbeTimeout:2s", swim.WAN().ProbeInterval), ""},

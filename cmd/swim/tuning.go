@@ -30,7 +30,7 @@ var tunings = []tuning{
 	{"Timing.ForgetAfter", "forget-after", "`time` for which failed and departed members are listed"},
 	{"Timing.DisableCrashDetection", "disable-crash-detection", "do not keep the idle connections by which members notice a crash at once"},
 	{"Timing.PauseGrace", "pause-grace", "longest `time` that a process can pause without failing, or -1 for none; it does not cover a paused virtual machine"},
-	{"Timing.OutageGrace", "outage-grace", "longest `time` that a member can be silent without failing, as in a network outage or a paused virtual machine; a vanished host is reported only after it"},
+	{"Timing.OutageGrace", "outage-grace", "longest `time` that a member can be silent without failing, as in a network outage or a paused virtual machine, or 0 for none; a vanished host is reported only after it"},
 	{"Limits.PacketBytes", "packet-bytes", "maximum `bytes` of a packet; in a tunnel, its MTU minus 48"},
 	{"Limits.StreamBytes", "stream-bytes", "maximum `bytes` of a message over a stream; the list of all members has to fit"},
 	{"Limits.PayloadBytes", "payload-bytes", "maximum `bytes` of a broadcast, a query or an answer"},
@@ -79,7 +79,11 @@ func addTunings(f *flag.FlagSet, tuned *swim.Config) {
 	for _, t := range tunings {
 		switch field := t.in(tuned).Addr().Interface().(type) {
 		case *time.Duration:
-			f.Var((*duration)(field), t.flag, t.usage)
+			if t.in(&libraryDefaults).IsZero() {
+				f.Var((*optionalDuration)(field), t.flag, t.usage)
+			} else {
+				f.Var((*duration)(field), t.flag, t.usage)
+			}
 		case *int:
 			f.Var((*count)(field), t.flag, t.usage)
 		case *bool:

@@ -90,6 +90,20 @@ func (d *duration) Set(text string) error {
 	return nil
 }
 
+// optionalDuration is a duration whose default is 0, so it accepts 0 too.
+type optionalDuration time.Duration
+
+func (d *optionalDuration) String() string { return time.Duration(*d).String() }
+
+func (d *optionalDuration) Set(text string) error {
+	value, err := time.ParseDuration(text)
+	if err != nil || value != 0 {
+		return (*duration)(d).Set(text)
+	}
+	*d = 0
+	return nil
+}
+
 // logLevel is one of the four levels of package slog.
 type logLevel slog.Level
 

@@ -88,8 +88,11 @@ func (p *plan) bounds() bounds {
 	for _, setting := range p.settings {
 		set(&cfg, setting)
 	}
-	b, longer := p.layers.bounds(), max(cfg.Timing.PauseGrace-pauseGrace, 0)
+	b, longer := p.layers.bounds(), max(cfg.Timing.PauseGrace, cfg.Timing.OutageGrace, pauseGrace)-pauseGrace
 	b.pairLimit, b.pairLimitSlow = b.pairLimit+longer, b.pairLimitSlow+longer
+	b.goneLimit += cfg.Timing.OutageGrace
+	b.goneLimitBlocked += cfg.Timing.OutageGrace
+	b.aloneLimit += cfg.Timing.OutageGrace
 	if cfg.Limits.Streams > 0 {
 		b.takesTurns = true
 		b.promptLimit = time.Duration(p.places) * (b.promptLimit + turnTime)

@@ -3,12 +3,16 @@
 // disturbs them in ways that only a real kernel can, and fails if a reachable
 // node is declared failed.
 //
-//	go run ./namespaces              all experiments, in about seven minutes
+//	go run ./namespaces              all experiments, in about ten minutes
 //	go run ./namespaces -quick       fewer faults, in about three minutes
 //	go run ./namespaces -run proxy   one experiment
 //
 // The experiment cut pulls out the cable of one of three hosts. The others have
 // to detect that, and all have to become one cluster again by themselves.
+//
+// The experiment outage sets Timing.OutageGrace to 5 s, in a pair and among five
+// members over each transport. It pulls out a cable 20 times for 4.8 s, which must
+// fail no member. Then it measures the detection of a vanished host and of a kill.
 //
 // The other experiments run a pair and five members over each transport. Each
 // ends with a pause of 4.8 s, which must fail no member, and with a kill, which
@@ -59,6 +63,7 @@ type experiment struct {
 
 var experiments = []experiment{
 	{"cut", "the cable of one of three hosts is pulled out and plugged in again", nil, cuts},
+	{"outage", "a host loses its network for less than Timing.OutageGrace", nil, outages},
 	{"pause", "processes are paused", nil, pause.run},
 	{"proxy", "a reverse proxy at the advertised address restarts", []string{"nginx"}, proxy.run},
 	{"sidecar", "a proxy to which the host diverts TCP restarts", []string{"nginx", "nft"}, sidecar.run},

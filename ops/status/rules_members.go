@@ -244,7 +244,7 @@ func findDelayed(e *examination) {
 // pauseRemedy has two settings, because PauseGrace applies only while the host
 // accepts streams for the paused process.
 const pauseRemedy = "; to tolerate pauses of the process, set Timing.PauseGrace to the longest pause on all members; " +
-	"if the whole machine pauses or is overloaded, raise Timing.SuspicionMult instead"
+	"if the whole machine pauses, set Timing.OutageGrace instead; if it is overloaded, raise Timing.SuspicionMult"
 
 func findStalled(e *examination) {
 	const much, slow = 0.1, 3

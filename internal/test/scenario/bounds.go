@@ -93,6 +93,9 @@ func (p *plan) bounds() bounds {
 	b.goneLimit += cfg.Timing.OutageGrace
 	b.goneLimitBlocked += cfg.Timing.OutageGrace
 	b.aloneLimit += cfg.Timing.OutageGrace
+	if cfg.Timing.OutageGrace > 0 {
+		b.idleLimit *= 1.5
+	}
 	if cfg.Limits.Streams > 0 {
 		b.takesTurns = true
 		b.promptLimit = time.Duration(p.places) * (b.promptLimit + turnTime)

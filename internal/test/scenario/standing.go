@@ -30,6 +30,9 @@ func (g *generator) standing() plan {
 	g.calls()
 	g.exclusion()
 	g.drawLayers()
+	if g.IntN(5) == 0 {
+		g.settings = []string{"Timing.OutageGrace=5s"}
+	}
 	return g.sorted()
 }
 

@@ -2,9 +2,11 @@ package antientropy_test
 
 import (
 	"fmt"
+	"math/rand/v2"
 	"testing"
 	"time"
 
+	"github.com/swim-go/swim/internal/core"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/internal/sim"
 	"github.com/swim-go/swim/internal/test/coretest"
@@ -159,5 +161,21 @@ func TestFailingExchangesBecomeRare(t *testing.T) {
 	}
 	if len(began) < 3 || len(began) > 21 || began[0] < 500*time.Millisecond || began[2] > time.Second {
 		t.Errorf("exchanges began at %v", began)
+	}
+}
+
+type twoHubs struct{ coretest.InOrder }
+
+func (s *twoHubs) Pick(dst []wire.Ref, n int, p wire.Purpose, except wire.Ref, r *rand.Rand) []wire.Ref {
+	return s.InOrder.Pick(dst, min(n, 2), p, except, r)
+}
+
+func TestPollGoesBeyondTheSelector(t *testing.T) {
+	b := coretest.New(t, func(c *core.Config) { c.Selector = new(twoHubs) })
+	b.Meet("b", "c", "d", "e")
+	b.M.PollAgreement(b.Now, 0)
+	b.Collect()
+	if asked := coretest.Of(protocol.Ping, b.Packets); len(asked) != 3 {
+		t.Errorf("it asks %v", coretest.Describe(asked))
 	}
 }

@@ -4,34 +4,20 @@ import (
 	"context"
 	"sync"
 	"time"
-
-	"github.com/swim-go/swim/internal/net/address"
 )
-
-// hurriedTime is the time for slow look-ups if the caller will ask again.
-const hurriedTime = 250 * time.Millisecond
 
 // gather makes count look-ups at the same time and returns the results of each.
 // Once one has found an address, the others get no more than half the time that
 // ctx had left: a silent name must leave time to use the addresses of the rest.
-// A node first asks in a hurry, and gets those addresses after hurriedTime.
 // lookUp has to return when its context ends.
 func gather(ctx context.Context, count int, lookUp func(ctx context.Context, i int) ([]string, error)) ([][]string, []error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	found := make(chan struct{}, count)
 	if end, ok := ctx.Deadline(); ok && ctx.Err() == nil {
-		patience, search := max(time.Until(end)/2, 1), address.SearchOf(ctx)
-		hurried := search != nil && search.Hurried && patience > hurriedTime
-		if hurried {
-			patience = hurriedTime
-		}
-		defer time.AfterFunc(patience, func() {
+		defer time.AfterFunc(max(time.Until(end)/2, 1), func() {
 			select {
 			case <-found:
-				if hurried {
-					search.Partial.Store(true)
-				}
 				cancel()
 			case <-ctx.Done():
 			}

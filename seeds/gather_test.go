@@ -6,8 +6,6 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
-
-	"github.com/swim-go/swim/internal/net/address"
 )
 
 func TestGatherLeavesTime(t *testing.T) {
@@ -37,22 +35,4 @@ func TestGatherLeavesTime(t *testing.T) {
 			}
 		})
 	}
-}
-
-func TestGatherInAHurry(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		search, began := &address.Search{Hurried: true}, time.Now()
-		ctx, cancel := context.WithTimeout(address.WithSearch(t.Context(), search), 10*time.Second)
-		defer cancel()
-		gather(ctx, 2, func(ctx context.Context, i int) ([]string, error) {
-			if i == 0 {
-				return []string{"a"}, nil
-			}
-			<-ctx.Done()
-			return nil, ctx.Err()
-		})
-		if time.Since(began) != hurriedTime || !search.Partial.Load() {
-			t.Errorf("after %v, partial: %v", time.Since(began), search.Partial.Load())
-		}
-	})
 }

@@ -12,11 +12,6 @@ type Source = func(context.Context) ([]string, error)
 // one call, in its context. Seeds never take this way: a user's function may
 // wrap a Source, and has to see all of them.
 type Search struct {
-	// Hurried asks the Source not to wait for slow look-ups once it has some
-	// seeds. If it gives one up, it sets Partial, and is called again without
-	// hurry.
-	Hurried bool
-	Partial atomic.Bool
 	// Marked is set by [MarkSearch].
 	Marked atomic.Bool
 	// Parts is set by a Source that only combines others. The node then calls

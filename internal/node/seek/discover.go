@@ -33,8 +33,8 @@ type discovery struct {
 
 // request is a request for seeds, which overlapping rounds share.
 type request struct {
-	first, whole       discovered    // they differ if first is partial
-	hasFirst, hasWhole chan struct{} // closed when that result is set
+	result discovered
+	done   chan struct{} // closed when result is set
 }
 
 // discovered is the result of a call.
@@ -42,8 +42,8 @@ type discovered struct {
 	texts []string
 	err   error
 	// See address.Search for these.
-	partial, searches bool
-	parts             []*discovery
+	searches bool
+	parts    []*discovery
 }
 
 func newDiscovery(e *support.Env, source address.Source) *discovery {
@@ -55,30 +55,25 @@ func (d *discovery) request() *request {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if d.pending == nil {
-		d.pending = &request{hasFirst: make(chan struct{}), hasWhole: make(chan struct{})}
+		d.pending = &request{done: make(chan struct{})}
 		go d.serve(d.pending)
 	}
 	return d.pending
 }
 
-// serve sets the results of the pending request, and ends it.
+// serve sets the result of the pending request, and ends it.
 func (d *discovery) serve(r *request) {
-	r.first = d.call(true)
-	close(r.hasFirst)
-	r.whole = r.first
-	if r.first.partial {
-		r.whole = d.call(false)
-	}
+	r.result = d.call()
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.pending = nil
-	close(r.hasWhole)
+	close(r.done)
 }
 
 // call calls the source. A call that does not return in time is left alone, and
 // no other call begins until it has returned.
-func (d *discovery) call(hurried bool) discovered {
-	search := &address.Search{Hurried: hurried}
+func (d *discovery) call() discovered {
+	search := new(address.Search)
 	ctx, cancel := context.WithTimeout(address.WithSearch(d.Context, search), discoverTimeout+discoverGrace)
 	defer cancel()
 	select {
@@ -105,7 +100,7 @@ func (d *discovery) call(hurried bool) discovered {
 				d.parts = append(d.parts, newDiscovery(d.Env, part))
 			}
 		}
-		return discovered{texts: texts, err: err, partial: search.Partial.Load(), searches: search.Marked.Load(), parts: d.parts}
+		return discovered{texts: texts, err: err, searches: search.Marked.Load(), parts: d.parts}
 	case <-ctx.Done():
 		return discovered{err: fmt.Errorf("swim: Config.Discover takes too long: %w", ctx.Err())}
 	}

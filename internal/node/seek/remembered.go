@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/swim-go/swim/internal/core/bootstrap"
 	"github.com/swim-go/swim/internal/node/cause"
 	"github.com/swim-go/swim/internal/node/snapshot"
 	"github.com/swim-go/swim/internal/node/support"
@@ -58,6 +59,17 @@ func (s *Seeker) awaitsMembers() bool {
 	s.awaited.mu.Lock()
 	defer s.awaited.mu.Unlock()
 	return len(s.awaited.addrs) > 0 && s.Elapsed() < SnapshotWait
+}
+
+// retryAwaited contacts the members of the snapshot again and again while Ready
+// waits for them. The growing pauses of the rounds would miss a late link.
+func (s *Seeker) retryAwaited() {
+	for s.awaitsMembers() && support.Sleep(bootstrap.MinSeedPause, s.Closing) && s.Node.Situation() == bootstrap.Alone {
+		s.begin(func(r *round) {
+			r.join(r.remembered(r.ctx, r.isPresent))
+			r.logIfFirst()
+		})
+	}
 }
 
 // remembered returns the addresses from the snapshot that are not to be skipped,

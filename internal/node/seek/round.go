@@ -47,13 +47,16 @@ func (r *round) joined() bool { return r.attempts.listed.Load() > r.listed }
 // findCluster contacts some of the seeds and of the members in the snapshot. If
 // none accepts this node, it logs that unless quiet is set.
 func (r *round) findCluster(quiet bool) {
-	defer r.tried.Store(true)
+	first := !r.trying.Swap(true) // a later round may end sooner, because it has found less
 	r.contact.decides = !r.OnlySelf()
 	wait := r.contactSources(func(found []seed) []seed { return found }, r.withOneLive)
 	// The first node does not wait until the streams to vanished members have
 	// failed.
 	r.only.set(r.number, r.own == len(r.given) && len(r.problems) == 0)
-	r.triedSeeds.Store(true)
+	if first {
+		r.triedSeeds.Store(true)
+		defer r.tried.Store(true)
+	}
 	wait()
 	var rejected error
 	if !r.joined() {
@@ -160,21 +163,17 @@ func (r *round) lookUp(choose choice) {
 // discover uses the seeds of a discovery and of its parts.
 func (r *round) discover(d *discovery, choose choice) {
 	request := d.request()
-	<-request.hasFirst
-	if request.first.partial {
-		r.lookups.Go(func() { r.use(request.first.texts, choose) })
-	}
-	<-request.hasWhole
-	whole := request.whole
-	for _, part := range whole.parts {
+	<-request.done
+	result := request.result
+	for _, part := range result.parts {
 		r.lookups.Go(func() { r.discover(part, choose) })
 	}
-	r.use(whole.texts, choose)
+	r.use(result.texts, choose)
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.searches = r.searches || whole.searches
-	if whole.err != nil {
-		r.problems = append(r.problems, whole.err)
+	r.searches = r.searches || result.searches
+	if result.err != nil {
+		r.problems = append(r.problems, result.err)
 	}
 }
 

@@ -30,7 +30,7 @@ type Seeker struct {
 	wake      chan struct{}    // has a token if the next round should begin now
 	retries   support.Retries
 
-	begun      uint64 // the number of rounds; only the goroutine of Seek uses it
+	begun      atomic.Uint64 // the number of rounds
 	rounds     sync.WaitGroup
 	roundSlots chan struct{}
 
@@ -40,12 +40,12 @@ type Seeker struct {
 	unanswered latest[[]snapshot.Member]
 	awaited    awaited
 
-	// triedSeeds reports that a round has the results of the user's seeds, and
-	// tried that it has those of the snapshot too.
-	triedSeeds, tried atomic.Bool
-	only              latest[bool] // see OnlySelf
-	ended             atomic.Bool  // the seeds have no use any more
-	loggedFirst       atomic.Bool  // see logIfFirst
+	// trying reports that the first round has begun, triedSeeds that it has the
+	// results of the user's seeds, and tried that it has those of the snapshot too.
+	trying, triedSeeds, tried atomic.Bool
+	only                      latest[bool] // see OnlySelf
+	ended                     atomic.Bool  // the seeds have no use any more
+	loggedFirst               atomic.Bool  // see logIfFirst
 	// empty is why the last look-up of the seeds gave no address, and rejected
 	// why none accepted this node in the last round. They are nil otherwise.
 	empty, rejected latest[error]
@@ -74,11 +74,12 @@ func (s *Seeker) Seek(interval time.Duration) {
 	stop := context.AfterFunc(s.Context, s.Wake)
 	defer stop()
 	s.awaited.expect(s.snapshot.Members(), s.isOwn)
+	s.rounds.Go(s.retryAwaited)
 	schedule, failed := bootstrap.NewSeedSchedule(interval), false
 	for s.Context.Err() == nil {
 		unanswered := s.unanswered.get()
 		if len(unanswered) > 0 {
-			s.unanswered.set(s.begun, s.Node.DeleteAnswered(slices.Clone(unanswered)))
+			s.unanswered.set(s.begun.Load(), s.Node.DeleteAnswered(slices.Clone(unanswered)))
 		}
 		began, listed := time.Now(), s.attempts.listed.Load()
 		switch schedule.Begin(s.Node.Situation()) {
@@ -90,12 +91,7 @@ func (s *Seeker) Seek(interval time.Duration) {
 		case bootstrap.FindCluster:
 			failed = !s.find(failed, schedule.Patience())
 		}
-		// While Ready waits for the snapshot's members, the pause does not grow.
-		pause := bootstrap.MinSeedPause
-		situation := s.Node.Situation()
-		if situation != bootstrap.Alone || !s.awaitsMembers() {
-			pause = schedule.End(situation, failed, s.Random)
-		}
+		pause := schedule.End(s.Node.Situation(), failed, s.Random)
 		s.retries.Sleep(max(pause-time.Since(began), time.Millisecond), s.wake, s.retry)
 		if s.attempts.listed.Load() > listed {
 			schedule.Settle()
@@ -106,10 +102,9 @@ func (s *Seeker) Seek(interval time.Duration) {
 // begin begins a round in the background.
 func (s *Seeker) begin(work func(*round)) *round {
 	s.roundSlots <- struct{}{}
-	s.begun++
 	ctx, cancel := context.WithTimeout(s.Context, bootstrap.SeedTimeout)
 	r := &round{
-		Seeker: s, ctx: ctx, number: s.begun, contact: s.newContact(s.attempts, bootstrap.EnoughSeeds),
+		Seeker: s, ctx: ctx, number: s.begun.Add(1), contact: s.newContact(s.attempts, bootstrap.EnoughSeeds),
 		listed: s.attempts.listed.Load(), done: make(chan struct{}), given: make(map[string]bool),
 	}
 	s.rounds.Go(func() {

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -75,17 +76,6 @@ func TestSilentSourceDelaysNoOther(t *testing.T) {
 		address.SearchOf(ctx).Parts = []address.Source{silent, answers}
 		return nil, nil
 	}
-	partial := func(first, second address.Source) address.Source {
-		return func(ctx context.Context) ([]string, error) {
-			search := address.SearchOf(ctx)
-			if !search.Hurried {
-				return second(ctx)
-			}
-			search.Partial.Store(true)
-			return first(ctx)
-		}
-	}
-	self := func(context.Context) ([]string, error) { return []string{own}, nil }
 	for name, test := range map[string]struct {
 		seeds, snapshot []string
 		discover        address.Source
@@ -98,8 +88,6 @@ func TestSilentSourceDelaysNoOther(t *testing.T) {
 		"seed beside snapshot":     {seeds: []string{live}, snapshot: vanished},
 		"snapshot beside seeds":    {seeds: vanished, snapshot: []string{live}},
 		"parts of Discover":        {discover: parts},
-		"partial result":           {discover: partial(answers, silent)},
-		"rest of a result":         {discover: partial(self, answers)},
 	} {
 		// The third round begins within 3.75 s.
 		for late, limit := range map[time.Duration]time.Duration{0: time.Second / 2, 2 * time.Second: 5 * time.Second / 2} {
@@ -141,4 +129,22 @@ func TestEmptyDiscoveryIsLoggedOnce(t *testing.T) {
 			}
 		})
 	}
+}
+
+// The second round finds no seeds, and ends before the first.
+func TestReadyWaitsForTheFirstRound(t *testing.T) {
+	useSlowDNS(t)
+	bubble(t, func(t *testing.T, n network) {
+		n.start("10.0.0.1:1")
+		var called atomic.Bool
+		a := n.start("10.0.0.2:1", discovering(func(context.Context) ([]string, error) {
+			if called.Swap(true) {
+				return nil, nil
+			}
+			return []string{"3s.test.:1"}, nil
+		}))
+		if err := n.ready(a, time.Minute); err != nil || len(a.Members()) != 2 {
+			t.Errorf("it lists %s: %v", liveNames(a), err)
+		}
+	})
 }

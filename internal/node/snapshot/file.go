@@ -38,6 +38,9 @@ type Member struct {
 	Epoch uint64 `json:"epoch"`
 	// Former is set if it has left, or has failed while others lived on.
 	Former bool `json:"former,omitempty"`
+	// Failed is set for a former member that has not left. Versions up to
+	// 1cfeb92d ignore it, and never set it.
+	Failed bool `json:"failed,omitempty"`
 }
 
 const (

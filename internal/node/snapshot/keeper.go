@@ -6,7 +6,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"math"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -41,8 +40,8 @@ type Keeper struct {
 
 	retries support.Retries
 	state   atomic.Pointer[State] // apart from mu, which a hung disk holds
-	// left has the elapsed time at which each former member has left: stayed
-	// if it has failed, and 0 if this process has never listed it.
+	// left has the elapsed time at which each former member has left, or 0
+	// if this process has never listed it.
 	left atomic.Pointer[map[string]time.Duration]
 
 	mu      sync.Mutex
@@ -96,36 +95,27 @@ func (s *Keeper) Members() []Member {
 	return s.state.Load().members
 }
 
-// stayed is the time of departure of a member that has not left.
-const stayed = time.Duration(math.MaxInt64)
-
 // Sought returns the remembered members, without those that left more than
 // forgetAfter ago: their hosts may have another use by now. The file does not
-// tell how or when a former member went, so it counts as having left at the
-// start of this node.
+// tell when a member left, so that counts from the start of this node.
 func (s *Keeper) Sought(forgetAfter time.Duration) []Member {
 	if s == nil {
 		return nil
 	}
 	left, earliest := *s.left.Load(), s.Elapsed()-forgetAfter
-	return slices.DeleteFunc(slices.Clone(s.Members()), func(m Member) bool { return m.Former && left[m.Name] < earliest })
+	return slices.DeleteFunc(slices.Clone(s.Members()), func(m Member) bool { return m.Former && !m.Failed && left[m.Name] < earliest })
 }
 
 // noteDepartures updates s.left for the members of the next snapshot.
 func (s *Keeper) noteDepartures(members []Member) {
 	before, left := *s.left.Load(), make(map[string]time.Duration)
 	for _, m := range members {
-		if !m.Former {
+		if !m.Former || m.Failed {
 			continue
 		}
-		listed := s.directory.Peers([]string{m.Name})
-		switch {
-		case len(listed) == 0:
-			left[m.Name] = before[m.Name]
-		case listed[0].Member.State == wire.Left:
-			left[m.Name] = s.Elapsed() - time.Since(listed[0].Since)
-		default:
-			left[m.Name] = stayed
+		left[m.Name] = before[m.Name]
+		for _, listed := range s.directory.Peers([]string{m.Name}) {
+			left[m.Name] = s.Elapsed() - time.Since(listed.Since)
 		}
 	}
 	s.left.Store(&left)
@@ -250,6 +240,7 @@ func (s *Keeper) present() Past {
 			live = append(live, kept)
 		case !s.directory.Dismissed(m.Name):
 			kept.Former = m.State == wire.Left || company || former[m.Name]
+			kept.Failed = kept.Former && m.State == wire.Failed
 			gone = append(gone, kept)
 		}
 	}

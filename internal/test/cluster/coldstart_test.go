@@ -257,6 +257,7 @@ func TestMemberThatLeftIsSoughtDuringForgetAfter(t *testing.T) {
 		"late":             {after: forgetAfter + time.Second, want: "a b"},
 		"restart, in time": {restart: true, after: forgetAfter - 10*time.Second, want: "a b c"},
 		"restart, late":    {restart: true, after: forgetAfter + time.Second, want: "a b"},
+		"restart, failed":  {fails: true, restart: true, after: 2 * forgetAfter, want: "a b c"},
 		"failed":           {fails: true, after: 2 * forgetAfter, want: "a b c"},
 	} {
 		t.Run(name, func(t *testing.T) {

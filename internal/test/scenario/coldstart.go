@@ -112,9 +112,9 @@ func coldStartUnites(h *history) string {
 	return ""
 }
 
-// seeksFormer reports whether p has to look for a former member until the views
-// have to agree. Unless p has seen it fail, that ends ForgetAfter from its
-// departure or from the start of p.
+// seeksFormer reports whether p has to look for a member that has left until the
+// views have to agree. That ends ForgetAfter from its departure or from the start
+// of p.
 func (r *run) seeksFormer(p *process, name string) bool {
 	cfg := swim.Config{Timing: swim.Timing{ForgetAfter: forgetAfter}}
 	for _, setting := range r.plan.settings {
@@ -122,13 +122,13 @@ func (r *run) seeksFormer(p *process, name string) bool {
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	since, failed := p.life.from, false
+	since := p.life.from
 	for _, e := range p.events {
 		if e.Member.Name == name {
-			since, failed = e.at, e.Kind == swim.EventFailed
+			since = e.at
 		}
 	}
-	return failed || r.now()+r.agreeLimit <= since+cfg.Timing.ForgetAfter
+	return r.now()+r.agreeLimit <= since+cfg.Timing.ForgetAfter
 }
 
 // startJoins covers the last process of a sound cluster. It need not wait for any

@@ -74,8 +74,8 @@ func (p *process) readSnapshot() []byte {
 
 // remembered is a member in a snapshot.
 type remembered struct {
-	Name, Addr string
-	Former     bool
+	Name, Addr     string
+	Former, Failed bool
 }
 
 func (p *process) remembers() []remembered {
@@ -91,7 +91,7 @@ func (r *run) sought(p *process) (found []*process) {
 	for _, q := range r.living() {
 		i := slices.IndexFunc(past, func(m remembered) bool { return m.Name == q.name && m.Addr == q.socket.host.addr })
 		_, lists := q.node.Member(p.name)
-		if i >= 0 && past[i].Former && !r.seeksFormer(p, q.name) {
+		if i >= 0 && past[i].Former && !past[i].Failed && !r.seeksFormer(p, q.name) {
 			continue
 		}
 		if i >= 0 && (!past[i].Former || lists || slices.ContainsFunc(q.remembers(), func(m remembered) bool { return m.Name == p.name })) {

@@ -103,3 +103,17 @@ func BenchmarkRound(b *testing.B) {
 		})
 	}
 }
+
+func TestReturnsDoNotSlowTheSearch(t *testing.T) {
+	b := survivor(t, 0, 20, 0, 30, 10*time.Second)
+	got := pinged{}
+	for range 44 {
+		got.watch(b, time.Second)
+		for name := range got {
+			b.Answer(name, coretest.Update(name, 1, wire.Alive, ""))
+		}
+	}
+	if b.M.Len() != 50 {
+		t.Errorf("%d of 50 members are live", b.M.Len())
+	}
+}

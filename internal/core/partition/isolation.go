@@ -103,6 +103,7 @@ func (c *Tracker) Isolate() {
 // is back, and the others are asked.
 func (c *Tracker) endIsolation() {
 	isolated := c.health.Isolated()
+	c.suspicions.NoteAnswer(c.health.Unanswered())
 	c.health.NoteAnswer()
 	if isolated {
 		c.out.Event(step.Event{Kind: step.Reconnected})

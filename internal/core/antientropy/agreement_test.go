@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim/internal/core"
+	"github.com/swim-go/swim/internal/core/step"
 	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/internal/sim"
 	"github.com/swim-go/swim/internal/test/coretest"
@@ -177,5 +178,25 @@ func TestPollGoesBeyondTheSelector(t *testing.T) {
 	b.Collect()
 	if asked := coretest.Of(protocol.Ping, b.Packets); len(asked) != 3 {
 		t.Errorf("it asks %v", coretest.Describe(asked))
+	}
+}
+
+// In a rolling deployment, a member may join after each exchange.
+func TestExchangeOutlastsChangesForAUserWhoWaits(t *testing.T) {
+	b := coretest.New(t)
+	b.Meet("b")
+	for _, at := range []time.Duration{0, 600 * time.Millisecond} {
+		b.Until(at)
+		b.M.PollAgreement(b.Now, 0)
+		b.Collect()
+		b.Receive("b", wire.Message{Kind: protocol.Ack, Seq: b.Only(protocol.Ping).Msg.Seq, Cursor: 99})
+	}
+	reply := wire.Message{Kind: protocol.SyncReply, Seq: b.Only(protocol.Sync).Msg.Seq}
+	b.ReceiveFrom(step.Path{Addr: coretest.Addr("b"), Stream: true}, "b", reply)
+	b.Meet("c")
+	for since, want := range map[time.Duration]int{0: 1, b.Now: 0} {
+		if have, _, _ := b.M.Agreement(since); have != want {
+			t.Errorf("for a user since %v, %d members agree", since, have)
+		}
 	}
 }

@@ -77,7 +77,7 @@ func (t *Tracker) NoteMessage(msg *wire.Message, counted bool) {
 	case verdict && !counted:
 		t.call.record(ref, true)
 		t.expect(false)
-	case msg.Kind == protocol.Ack && t.Now() >= t.call.calmUntil && t.mayAsk():
+	case msg.Kind == protocol.Ack && t.Now() >= t.call.calmUntil && t.table.SelfLive():
 		t.call.calmUntil = t.Now() + t.ProbeTimeout
 		t.ask(ref, t.openRequest(), verdict)
 	}
@@ -112,9 +112,6 @@ func (t *Tracker) mayBeUnknown(msg *wire.Message) bool {
 	return age >= stormPeriods || age >= youngPeriods && !t.table.IsLarge()
 }
 
-// mayAsk reports whether this node wants to be listed.
-func (t *Tracker) mayAsk() bool { return t.table.SelfLive() && !t.refuter.Waiting() }
-
 func (t *Tracker) openRequest() uint32 {
 	return t.Requests.Open(request.Request{Purpose: request.RollCall})
 }
@@ -124,7 +121,7 @@ func (t *Tracker) openRequest() uint32 {
 func (t *Tracker) ask(ref wire.Ref, seq uint32, refutes bool) {
 	ping := t.send.NewPing(ref, seq, t.router.BlocksPackets(ref))
 	ping.Payload = protocol.RollCall
-	if refutes {
+	if refutes && !t.refuter.Waiting() {
 		t.out.AddUpdate(ping, t.refuter.Update())
 	}
 }
@@ -201,7 +198,7 @@ func (t *Tracker) Tick() {
 	switch {
 	case len(c.denying) == 0:
 		c.denying, c.next = nil, step.NoDeadline
-	case !t.mayAsk():
+	case !t.table.SelfLive():
 	case c.changed:
 		t.askNext(!c.denied, maxCalls)
 	default:

@@ -104,3 +104,12 @@ func TestPresumedAnswers(t *testing.T) {
 	b.Receive("m1", wire.Message{Kind: protocol.Ack, Target: "m0"})
 	wantSupport(b, "after an ack through another relay", 6)
 }
+
+// In a graceful restart, the responses to roll calls may reach the later process.
+func TestLaterProcessAtTheSameAddress(t *testing.T) {
+	b := among(t, 2, 3*time.Second)
+	later := coretest.Update("self", 0, wire.Alive, "")
+	later.Epoch = 2
+	b.Gossip("m0", later)
+	wantSupport(b, "after the news of that process", 0)
+}

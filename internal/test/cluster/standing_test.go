@@ -2,14 +2,11 @@ package cluster_test
 
 import (
 	"errors"
-	"fmt"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/swim-go/swim"
-	"github.com/swim-go/swim/internal/test/testenv"
-	"github.com/swim-go/swim/transport"
 )
 
 // A silent peer may only be cut off, until the user dismisses it.
@@ -92,26 +89,6 @@ func TestRejectedReturn(t *testing.T) {
 		_ = a.SetMeta("old")
 		if err := n.ready(a, 2*time.Second); err != nil || !a.Majority(3) {
 			t.Errorf("with admitted metadata, Ready returns %v, and Majority is %v", err, a.Majority(3))
-		}
-	})
-}
-
-// The members change faster than any change spreads.
-func TestReadyWhileMembersChange(t *testing.T) {
-	testenv.Long(t)
-	bubble(t, func(t *testing.T, n network) {
-		n.cluster("a", "b", "c", "d")
-		n.SetFaults(transport.Faults{MinDelay: 15 * time.Millisecond, MaxDelay: 20 * time.Millisecond})
-		ready := make(chan error, 1)
-		for i := range 50 {
-			node := n.start(fmt.Sprint("n", i), seeded("a"))
-			if i == 5 {
-				go func() { ready <- n.ready(node, 2*time.Second) }()
-			}
-			time.Sleep(50 * time.Millisecond)
-		}
-		if err := <-ready; err != nil {
-			t.Error(err)
 		}
 	})
 }

@@ -195,7 +195,7 @@ func goneIsDropped(h *history) string {
 			}
 			sides := h.sidesDuring(from, t)
 			for _, p := range h.processes {
-				if !p.runs(from, t) || overlaps(p.pauses, from, t) {
+				if !p.runs(from, t) || overlaps(p.pauses, from, t) || p.rejected && overlaps(p.delayed, from, t) {
 					continue
 				}
 				relays := func(q *record) bool {

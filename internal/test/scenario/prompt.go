@@ -48,7 +48,7 @@ func sendKeepsConnection(h *history) string {
 	opened := make(map[[2]*record]*call)
 	for _, c := range h.callsOf("Send") {
 		took := c.span.to - c.from
-		if took <= h.roundTrip || !h.unhindered(c, c.to, c.span.to) {
+		if took <= h.roundTrip || !h.unhindered(c, c.to, c.span.to) || h.fillsWindows(c.by, c.span.to) {
 			continue
 		}
 		pair := [2]*record{c.by, c.to}
@@ -60,6 +60,12 @@ func sendKeepsConnection(h *history) string {
 		}
 	}
 	return ""
+}
+
+// fillsWindows reports whether p has published so much by a time that the pages of
+// its table can fill the window of a stream in memory, 64 KiB.
+func (h *history) fillsWindows(p *record, t time.Duration) bool {
+	return slices.ContainsFunc(h.calls, func(c *call) bool { return c.by == p && c.method == "Publish" && c.bytes > 32<<10 && c.from <= t })
 }
 
 // answerIsPrompt leaves out the way of the question, which is a broadcast.

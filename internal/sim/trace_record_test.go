@@ -141,6 +141,7 @@ func (r *recorder) readers(m *core.Machine, o *observed, now time.Duration, subj
 	read("Unreached", bit(m.Unreached()))
 	read("Reached", bit(m.Reached()))
 	read("Situation", int64(m.Situation()))
+	read("AdmitAddr", bit(m.AdmitAddr(m.Local().Addr) == nil))
 	read("Replaced", bit(m.Replaced()))
 	read("Namesake", int64(m.Namesake().SeenAt), bit(m.Namesake().Ended))
 

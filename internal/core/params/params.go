@@ -57,17 +57,6 @@ type Timing struct {
 	OutageGrace time.Duration
 }
 
-// outageRecovery is the minimum time that a member has to respond after
-// OutageGrace. A link that has returned carries nothing until the kernels repeat
-// their address resolution.
-const outageRecovery = 750 * time.Millisecond
-
-// OutageWait returns the time from the start of a silence to the earliest ping
-// that can fail a member. That ping has ProbeTimeout for its response.
-func (p *Params) OutageWait() time.Duration {
-	return p.OutageGrace + max(outageRecovery-p.ProbeTimeout, 0)
-}
-
 // Params are all numbers of the protocol: Timing, and those that only
 // experiments change.
 type Params struct {

@@ -109,6 +109,7 @@ func TestPresumedAnswers(t *testing.T) {
 func TestLaterProcessAtTheSameAddress(t *testing.T) {
 	b := among(t, 2, 3*time.Second)
 	later := coretest.Update("self", 0, wire.Alive, "")
+	b.Gossip("m0", later) // it was listed, so the other is no predecessor
 	later.Epoch = 2
 	b.Gossip("m0", later)
 	wantSupport(b, "after the news of that process", 0)

@@ -119,7 +119,7 @@ func TestLargestSnapshotIsRead(t *testing.T) {
 	// Six bytes for each is the most that JSON takes.
 	p := Past{Cluster: strings.Repeat("\x01", 255), Name: strings.Repeat("<", 255), Epoch: 1<<64 - 1}
 	for range maxMembers {
-		p.Members = append(p.Members, Member{strings.Repeat("<", 255), strings.Repeat("\x01", 255), 1<<64 - 1, true})
+		p.Members = append(p.Members, Member{strings.Repeat("<", 255), strings.Repeat("\x01", 255), 1<<64 - 1, true, true})
 	}
 	path, data := written(t, p)
 	if got, err := readPast(path); err != nil || !got.equal(&p) {

@@ -62,7 +62,7 @@ func settingsOf(field files.Field) (settings []setting, err error) {
 	switch {
 	case field.Value[0] == '{' && s.name == "tag":
 		return tagsOf(field)
-	case field.Value[0] == '[' && (s.name == "tag" || s.slot() == ""):
+	case field.Value[0] == '[' && (s.name == "tag" || s.slot() == ""), field.Value[0] == 'n' && s.name == "seeds":
 		values = nil
 		if err := json.Unmarshal(field.Value, &values); err != nil {
 			return nil, err

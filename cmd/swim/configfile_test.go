@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim"
+	"github.com/swim-go/swim/internal/files"
 	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/security"
 )
@@ -108,5 +109,12 @@ func TestMisplacedKeyIsNotPrinted(t *testing.T) {
 		if status == 0 || strings.Contains(out.String(), key[10:30]) || !strings.Contains(out.String(), "looks like a key") {
 			t.Errorf("%s: exit %d: %s", place, status, out)
 		}
+	}
+}
+
+// Go writes a nil slice as null.
+func TestNullSeedsAreNone(t *testing.T) {
+	if settings, err := settingsOf(files.Field{Name: "seeds", Value: []byte("null")}); err != nil || len(settings) > 0 {
+		t.Errorf("%v, %v", settings, err)
 	}
 }

@@ -101,6 +101,9 @@ func (j *Joiner) remedy(s seed, err error) (text string, rank int) {
 	case s.member != "" && cause.PortClosed(err):
 		return "start that member, or delete the snapshot if all are gone for good", down
 	case netaddr.IsLoopback(bound) && isIPPort(s.addr) && !netaddr.IsLoopback(s.addr):
+		if j.BindsAll {
+			return "this host has only a loopback address so far; check that its network comes up", silent
+		}
 		return fmt.Sprintf("this node listens on %s, which other hosts cannot reach; set Config.Bind, or the address of its Transport, for example to %q", bound, ":7946"), misled
 	case errors.Is(err, errNoResponseYet):
 		return "check that a node runs there, " + traffic + ", and that ctx leaves enough time", silent

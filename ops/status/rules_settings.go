@@ -125,10 +125,11 @@ func (r *Report) noteTiming(name string, answer []byte) {
 }
 
 // viewsWith returns the views of the members whose version has a field of Timing.
+// All count for OutageGrace: a member without it defeats the grace of the others.
 func (r *Report) viewsWith(field string) []*View {
 	return slices.DeleteFunc(slices.Clone(r.Views), func(v *View) bool {
 		fields, partial := r.timings[v.Name]
-		return partial && fields[field] == nil
+		return partial && fields[field] == nil && field != "OutageGrace"
 	})
 }
 

@@ -34,3 +34,10 @@ func TestDoctorOfARejectedNode(t *testing.T) {
 		}
 	})
 }
+
+func TestEarlierVersionCountsAsWithoutOutageGrace(t *testing.T) {
+	r := &Report{Views: []*View{{Name: "old"}}, timings: map[string]timingFields{"old": {}}}
+	if len(r.viewsWith("OutageGrace")) != 1 || len(r.viewsWith("PauseGrace")) != 0 {
+		t.Error("only OutageGrace has to be compared with a member that lacks the field")
+	}
+}

@@ -30,7 +30,7 @@ func (n *Node) noteStanding() {
 
 var (
 	errDelayed = errors.New("this node was declared failed, and waits before it returns; see Timing.ReturnDelay")
-	errUnheard = errors.New("no other member has answered this node yet")
+	errUnheard = errors.New("no other member has answered since this node started, or resumed from a pause")
 )
 
 // uncounted returns why the cluster does not count this node as a member, or nil

@@ -200,3 +200,16 @@ func TestExchangeOutlastsChangesForAUserWhoWaits(t *testing.T) {
 		}
 	}
 }
+
+// Members that have forgotten this node meanwhile have no verdict that would end it.
+func TestLongPauseEndsAgreement(t *testing.T) {
+	for pause, want := range map[time.Duration]bool{5 * time.Second: true, 6 * time.Second: false} {
+		b := coretest.New(t)
+		b.Meet("b")
+		ackWithDigest(b, true)
+		b.M.Resumed(b.Now, pause)
+		if got := b.M.Agrees(); got != want {
+			t.Errorf("after a pause of %v, Agrees is %v", pause, got)
+		}
+	}
+}

@@ -67,6 +67,9 @@ func (t *Tracker) Deny(from step.Path, msg *wire.Message) bool {
 // NoteMessage asks the sender of a message that gives a reason for doubt. counted
 // reports that the users saw the sender as alive before the message.
 func (t *Tracker) NoteMessage(msg *wire.Message, counted bool) {
+	if t.table.NumSeenAlive() > 0 {
+		t.stale = false
+	}
 	t.noteRelayed(msg)
 	verdict := t.hasVerdict(msg)
 	if !verdict && !t.mayBeUnknown(msg) || t.WholeLists { // memberlist's protocol has no roll calls

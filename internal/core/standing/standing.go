@@ -35,7 +35,7 @@ const (
 	Isolated               // no member answers, although some may run
 	Delayed                // it was declared failed, and withholds its refutation
 	Rejected               // the members answer, but at least half do not list it
-	Unheard                // it has heard of members, but none has answered yet
+	Unheard                // no member has answered since its start, or a long pause
 )
 
 // Standing is the place of this node in its cluster.
@@ -60,7 +60,8 @@ type Tracker struct {
 	send      *send.Sender
 	partition *partition.Tracker
 
-	call rollCall
+	call  rollCall
+	stale bool // no member has been seen alive since a long pause
 }
 
 // New returns the Tracker of a node without doubts.
@@ -73,6 +74,9 @@ func New(
 		call: rollCall{next: step.NoDeadline},
 	}
 }
+
+// NoteLongPause records a pause in which the members may have dropped this node.
+func (t *Tracker) NoteLongPause() { t.stale = true }
 
 // At returns the standing at a time since the last input.
 func (t *Tracker) At(now time.Duration) Standing {
@@ -91,7 +95,7 @@ func (t *Tracker) At(now time.Duration) Standing {
 		s.Reason, s.Support = Delayed, 1
 	case 2*denying >= alive:
 		s.Reason = Rejected
-	case alive > 1 && !t.partition.HadContact():
+	case alive > 1 && !t.partition.HadContact(), alive == 1 && t.stale && t.mayHavePeers():
 		s.Reason, s.Support = Unheard, 1
 	default:
 		s.Support = alive - denying

@@ -143,17 +143,20 @@ func (h *history) nameShared(p *record) span {
 func faultless(ph *phase) bool { return ph.quality == good && !ph.paused }
 
 // majorityNeedsStanding counts the processes that have listed a node at any
-// moment of the last majorityLimit, or that are about to hear of it.
+// moment of the last majorityLimit, or that it has begun to list in that time.
 func majorityNeedsStanding(h *history) string {
 	for _, p := range h.processes {
 		listings := make([][]span, len(h.processes))
 		for i, q := range h.processes {
 			listings[i] = q.listings(p)
+			for _, met := range p.listings(q) {
+				listings[i] = append(listings[i], span{met.from, met.from})
+			}
 		}
 		for _, t := range p.majority {
 			from, listers := t-h.majorityLimit, 0
 			for i, q := range h.processes {
-				if q == p || q.life.to >= from && overlaps(listings[i], from, t+h.roundTrip) {
+				if q == p || q.life.to >= from && overlaps(listings[i], from, t) {
 					listers++
 				}
 			}

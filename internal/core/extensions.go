@@ -19,7 +19,7 @@ import (
 // of this period is left out.
 func (m *Machine) onPeriod() (skip bool) {
 	m.env.Requests.NotePeriod(m.env.Now(), m.ProbeInterval)
-	m.send.SendNotice()
+	m.send.SendNotices()
 	m.partition.CheckContact()
 	m.antiEntropy.WelcomeAgain()
 	return m.skipsProbe()

@@ -11,7 +11,7 @@ import (
 // suspicion first, and one that could not receive returns with any change. Then
 // no member holds it for failed any more. Programs drop leases and caches when
 // they were declared failed, so each ping repeats the declaration until one is
-// answered, and one of those members gets a ping in each period.
+// answered, and some of those members get a ping in each period.
 type failureNotices []failureNotice
 
 type failureNotice struct {
@@ -23,6 +23,11 @@ type failureNotice struct {
 // maxNotices is the maximum number of pending failure notices. More members
 // return together after a partition, and hear of it from many.
 const maxNotices = 64
+
+// noticeShare is the number of pending notices for each ping in a period. All
+// have to be out within 20 periods (traffic-idles). A member would take a much
+// later one for another failure.
+const noticeShare = 6
 
 func (u failureNotices) find(ref wire.Ref) int {
 	return slices.IndexFunc(u, func(v failureNotice) bool { return v.ref == ref })
@@ -53,9 +58,12 @@ func (sn *Sender) noticeUpdate(v failureNotice) wire.Update {
 	return u
 }
 
-// SendNotice pings the member that has waited longest for its failure notice.
-func (sn *Sender) SendNotice() {
-	if len(sn.notices) > 0 && !sn.health.Isolated() {
+// SendNotices pings the members that have waited longest for a failure notice.
+func (sn *Sender) SendNotices() {
+	if sn.health.Isolated() {
+		return
+	}
+	for range (len(sn.notices) + noticeShare - 1) / noticeShare {
 		v := sn.notices[0]
 		sn.notices = append(slices.Delete(sn.notices, 0, 1), v)
 		if !sn.router.Avoids(v.ref) {

@@ -1,6 +1,7 @@
 package send_test
 
 import (
+	"fmt"
 	"testing"
 	"time"
 
@@ -87,4 +88,31 @@ func TestVerdictIsToldAfterItsRefutation(t *testing.T) {
 		}
 	}
 	t.Error("it is not told")
+}
+
+// Each node has fifty notices to send. A late one would count as another failure.
+func TestLargePartitionIsToldOnce(t *testing.T) {
+	testenv.Long(t)
+	const size = 100
+	s := sim.New(1)
+	coretest.ClusterOf(t, s, size)
+	told := 0
+	s.OnEvent = func(_ *sim.Node, e *step.Event) {
+		if e.Kind == step.DeclaredFailed {
+			told++
+		}
+	}
+	for a := range size {
+		for b := range size {
+			if a%2 != b%2 {
+				s.Net.Block(fmt.Sprint("n", a), fmt.Sprint("n", b))
+			}
+		}
+	}
+	s.Run(s.Now() + 30*time.Second)
+	s.Net.Heal()
+	s.Run(s.Now() + time.Minute)
+	if told != size {
+		t.Errorf("%d members are told %d times", size, told)
+	}
 }

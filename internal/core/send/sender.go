@@ -29,7 +29,7 @@ type Sender struct {
 	refuter    *refute.Refuter
 	view       *view.View
 
-	notices failureNotices // at most maxNotices; SendNotices takes the first
+	notices failureNotices // at most maxNotices; SendNotices takes from the front
 	// askedAt is the time of the first ping to a live member since the last
 	// message from one, or 0. In a pair, that ping went to the present peer.
 	askedAt time.Duration

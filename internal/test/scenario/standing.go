@@ -142,16 +142,24 @@ func (h *history) nameShared(p *record) span {
 
 func faultless(ph *phase) bool { return ph.quality == good && !ph.paused }
 
+// meetings returns the moments at which p began to list q, either for the first
+// time, or shortly before q listed p.
+func (h *history) meetings(p, q *record) (moments []span) {
+	for i, listed := range p.listings(q) {
+		if i == 0 || overlaps(q.listings(p), listed.from, listed.from+h.majorityLimit) {
+			moments = append(moments, span{listed.from, listed.from})
+		}
+	}
+	return moments
+}
+
 // majorityNeedsStanding counts the processes that have listed a node at any
-// moment of the last majorityLimit, or that it has begun to list in that time.
+// moment of the last majorityLimit, or that it has met in that time.
 func majorityNeedsStanding(h *history) string {
 	for _, p := range h.processes {
 		listings := make([][]span, len(h.processes))
 		for i, q := range h.processes {
-			listings[i] = q.listings(p)
-			for _, met := range p.listings(q) {
-				listings[i] = append(listings[i], span{met.from, met.from})
-			}
+			listings[i] = append(q.listings(p), h.meetings(p, q)...)
 		}
 		for _, t := range p.majority {
 			from, listers := t-h.majorityLimit, 0

@@ -27,9 +27,9 @@ type rollCall struct {
 	// table, which limits their number. It is nil until it is needed.
 	denying map[wire.Ref]bool
 
-	// changed reports that a member has changed its answer since the last round,
-	// and denied is that answer. Others have probably done the same.
-	changed, denied bool
+	// These report that a member has changed its answer to no, or to yes, since
+	// the last round. Others have probably done the same.
+	expectNo, expectYes bool
 
 	cursor    wire.Ref      // the member that a round has asked last
 	next      time.Duration // of the next round, or step.NoDeadline
@@ -37,7 +37,8 @@ type rollCall struct {
 }
 
 const (
-	// maxCalls is the maximum number of members that are asked in a round.
+	// maxCalls is the maximum number of members with the same last answer that
+	// are asked in a round.
 	maxCalls = member.LargeCluster
 	// quickRounds is the maximum number of rounds in a ProbeTimeout. A large
 	// cluster has one.
@@ -146,7 +147,11 @@ func (t *Tracker) expect(denied bool) {
 	if !t.table.IsLarge() {
 		pause /= quickRounds
 	}
-	t.call.changed, t.call.denied = true, denied
+	if denied {
+		t.call.expectNo = true
+	} else {
+		t.call.expectYes = true
+	}
 	t.call.next = min(t.call.next, t.Now()+pause)
 }
 
@@ -202,12 +207,17 @@ func (t *Tracker) Tick() {
 	case len(c.denying) == 0:
 		c.denying, c.next = nil, step.NoDeadline
 	case !t.table.SelfLive():
-	case c.changed:
-		t.askNext(!c.denied, maxCalls)
+	case c.expectNo || c.expectYes:
+		if c.expectNo {
+			t.askNext(false, maxCalls)
+		}
+		if c.expectYes {
+			t.askNext(true, maxCalls)
+		}
 	default:
 		t.askNext(true, 1)
 	}
-	c.changed = false
+	c.expectNo, c.expectYes = false, false
 }
 
 // askNext asks up to n members whose last answer was a denial, or was not.

@@ -114,3 +114,13 @@ func TestLaterProcessAtTheSameAddress(t *testing.T) {
 	b.Gossip("m0", later)
 	wantSupport(b, "after the news of that process", 0)
 }
+
+// In a deployment, members start between a denial and its round.
+func TestNewMemberCancelsNoRound(t *testing.T) {
+	b := among(t, 4, 3*time.Second)
+	b.Receive("m0", wire.Message{Kind: protocol.Nack, Target: "m0", Seq: doubt(b)[0].Msg.Seq})
+	b.Answer("x", coretest.Update("x", 0, wire.Alive, ""))
+	if asked := rollCalls(coretest.Plain(b.Until(b.Now + 100*time.Millisecond))); len(asked) != 5 {
+		t.Errorf("it asks %v, want all five members", coretest.Describe(asked))
+	}
+}

@@ -4,7 +4,7 @@ go 1.26.0
 
 require (
 	github.com/prometheus/client_golang v1.25.0
-	github.com/swim-go/swim v0.0.0-20261231000309-334f51c1cd66
+	github.com/swim-go/swim v0.0.0-20261231020109-b11a2056ddc0
 )
 
 require (

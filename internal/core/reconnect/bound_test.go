@@ -117,3 +117,24 @@ func TestReturnsDoNotSlowTheSearch(t *testing.T) {
 		t.Errorf("%d of 50 members are live", b.M.Len())
 	}
 }
+
+// The holder of an address would only drop the pings, after a handshake.
+func TestSearchWaitsWhileAnAddressIsTaken(t *testing.T) {
+	for _, end := range []wire.State{wire.Suspect, wire.Failed, wire.Left} {
+		b := survivor(t, 0, 3, 0, 0, time.Second)
+		there, here := coretest.Update("there", 0, wire.Failed, ""), coretest.Update("here", 0, wire.Failed, "")
+		there.Addr, here.Addr = coretest.Addr("live1"), b.M.Local().Addr
+		b.Gossip("witness", there, here)
+		got := pinged{}
+		got.watch(b, 10*time.Second)
+		if len(got) > 0 {
+			t.Fatalf("pings to the addresses of alive members: %v", got)
+		}
+
+		b.Gossip("witness", coretest.Update("live1", 0, end, "live2"))
+		got.watch(b, 3*time.Second)
+		if got["there"] == nil {
+			t.Errorf("no ping, although the holder of the address is %v", end)
+		}
+	}
+}

@@ -57,7 +57,7 @@ func TestARunIsDeterminedByItsSeed(t *testing.T) {
 	first := eventful(1, false)
 	// The hash is the same on all computers, also with 32 bits. Each change of the
 	// protocol changes it.
-	if elsewhere := uint64(0x38cadef6a27bdc97); first != elsewhere {
+	if elsewhere := uint64(0x81e004730b27164c); first != elsewhere {
 		t.Errorf("seed 1 gave %x, elsewhere %x", first, elsewhere)
 	}
 	if again := eventful(1, false); again != first {

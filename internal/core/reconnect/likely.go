@@ -32,14 +32,9 @@ var rankings = [...]ranking{
 	func(lead, _ time.Duration) time.Duration { return lead },
 }
 
-const (
-	// fewFailed is the maximum number of failed members for each live one at
-	// which attempts in turn suffice.
-	fewFailed = 2
-	// wideSearch is the factor by which the second attempt in each ranking goes
-	// further down than the first.
-	wideSearch = 8
-)
+// fewFailed is the maximum number of failed members for each live one at which
+// attempts in turn suffice.
+const fewFailed = 2
 
 // planGuesses adds the likeliest of that many failed members to the round.
 func (rc *Reconnector) planGuesses(failed int) {
@@ -50,27 +45,22 @@ func (rc *Reconnector) planGuesses(failed int) {
 	}
 	rc.streamGuesses = !rc.streamGuesses
 	for _, rank := range rankings {
-		for _, wide := range [...]bool{false, true} {
-			ref, ok := rc.likelyFailed(rank, depth, wide)
-			if !ok || slices.ContainsFunc(rc.round, func(a attempt) bool { return a.ref == ref }) {
-				ref = wire.Self // an idle attempt, so that the turns keep their times
-			}
-			rc.round = append(rc.round, attempt{ref, rc.streamGuesses && !wide})
+		ref, ok := rc.likelyFailed(rank, depth)
+		if !ok || slices.ContainsFunc(rc.round, func(a attempt) bool { return a.ref == ref }) {
+			ref = wire.Self // an idle attempt, so that the turns keep their times
 		}
+		rc.round = append(rc.round, attempt{ref, rc.streamGuesses})
 	}
 }
 
 // likelyFailed returns the highest in a random sample of one in depth failed
 // members. On average it has that place in the ranking, and needs no sorting.
-// Only a wide search includes ended processes: they may have been restarted.
-func (rc *Reconnector) likelyFailed(rank ranking, depth int, wide bool) (best wire.Ref, found bool) {
-	if wide {
-		depth *= wideSearch
-	}
+// It leaves ended processes to the turns.
+func (rc *Reconnector) likelyFailed(rank ranking, depth int) (best wire.Ref, found bool) {
 	var highest time.Duration
 	for ref := range rc.table.Refs() {
 		r := rc.table.Row(ref)
-		if r.State() != wire.Failed || r.Cause() == wire.Ended && !wide || rc.Rand.IntN(depth) != 0 {
+		if r.State() != wire.Failed || r.Cause() == wire.Ended || rc.Rand.IntN(depth) != 0 {
 			continue
 		}
 		lead := time.Duration(rc.table.Epoch() - r.Identity().Epoch) // an epoch is the time of a start

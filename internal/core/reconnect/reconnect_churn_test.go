@@ -84,7 +84,7 @@ func (c *churn) replace(side int) {
 	for _, name := range c.sides[side] {
 		c.Join(c.Start(name), old[0])
 	}
-	c.pass(10 * time.Second)
+	c.pass(time.Minute) // a lone node may need a periodic comparison to pass on its failed members
 	for _, name := range old {
 		c.Vanish(c.Node(name))
 	}
@@ -172,7 +172,8 @@ func TestHealingDoesNotDependOnTheDead(t *testing.T) {
 	}
 }
 
-// Any number of failed members costs at most 16 pings in an interval.
+// Any number of failed members costs at most 13 pings in an interval. Over TLS,
+// traffic-idles leaves no room for more.
 func TestSearchAmongTheDeadIsBounded(t *testing.T) {
 	c := &churn{Sim: sim.New(1)}
 	c.start(1, 1)
@@ -180,7 +181,7 @@ func TestSearchAmongTheDeadIsBounded(t *testing.T) {
 	m := c.Node("n0-0").M
 	before := m.Stats().Retries
 	c.pass(100 * c.Params.ReconnectInterval)
-	if n := m.Stats().Retries - before; n > 1600 {
+	if n := m.Stats().Retries - before; n > 1300 {
 		t.Errorf("%d pings in 100 intervals", n)
 	}
 }

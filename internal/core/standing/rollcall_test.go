@@ -124,3 +124,17 @@ func TestNewMemberCancelsNoRound(t *testing.T) {
 		t.Errorf("it asks %v, want all five members", coretest.Describe(asked))
 	}
 }
+
+func TestDenialCancelsNoRound(t *testing.T) {
+	b := among(t, 4, 3*time.Second)
+	seq := doubt(b)[0].Msg.Seq
+	b.Receive("m0", wire.Message{Kind: protocol.Nack, Target: "m0", Seq: seq})
+	b.Answer("x", coretest.Update("x", 0, wire.Alive, ""))
+	b.Receive("m1", wire.Message{Kind: protocol.Nack, Target: "m1", Seq: seq})
+	if asked := rollCalls(coretest.Plain(b.Until(b.Now + 100*time.Millisecond))); len(asked) != 5 {
+		t.Errorf("it asks %v, want all five members", coretest.Describe(asked))
+	}
+	if asked := rollCalls(coretest.Plain(b.Until(b.Now + time.Second))); len(asked) != 1 {
+		t.Errorf("without a new answer, it asks %v, want one member", coretest.Describe(asked))
+	}
+}

@@ -51,7 +51,8 @@ func TestEachFailedMemberIsPingedInTime(t *testing.T) {
 		"one node finds 40":       {5, 1, 40, 4},
 		"one node finds more":     {30, 1, 41, 41},
 		"shares":                  {10, 10, 150, 3},
-		"shares beyond the limit": {3, 3, 300, 13},
+		"shares beyond the limit": {3, 3, 210, 9},
+		"shares and wide guesses": {3, 3, 300, 19},
 		"a large cluster":         {66, 66, 10, 3},
 		"alone":                   {1, 1, 300, 3},
 		"alone beyond the limit":  {1, 1, 500, 5},
@@ -136,5 +137,22 @@ func TestSearchWaitsWhileAnAddressIsTaken(t *testing.T) {
 		if got["there"] == nil {
 			t.Errorf("no ping, although the holder of the address is %v", end)
 		}
+	}
+}
+
+// A firewall may drop either packets or streams.
+func TestGuessesUseBothPaths(t *testing.T) {
+	b := survivor(t, 0, 2, 0, 140, time.Second)
+	latest := coretest.Update("latest", 0, wire.Failed, "")
+	b.Until(b.Now + time.Second)
+	b.Gossip("witness", latest)
+	pings := map[bool]int{}
+	for _, ping := range coretest.Of(protocol.Ping, coretest.Plain(b.Until(b.Now+100*time.Second))) {
+		if ping.Msg.Target == latest.Name {
+			pings[ping.Stream]++
+		}
+	}
+	if pings[false] < 20 || pings[true] < 20 { // turns make at most 8 of each
+		t.Errorf("the likeliest member got %d packets and %d streams in 100 rounds", pings[false], pings[true])
 	}
 }

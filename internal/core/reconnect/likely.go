@@ -32,35 +32,42 @@ var rankings = [...]ranking{
 	func(lead, _ time.Duration) time.Duration { return lead },
 }
 
-// fewFailed is the maximum number of failed members for each live one at which
-// attempts in turn suffice.
-const fewFailed = 2
+const (
+	// fewFailed is the maximum number of failed members for each live one at
+	// which attempts in turn suffice.
+	fewFailed = 2
+	// wideSearch is the factor by which a wide guess goes further down a ranking.
+	wideSearch = 8
+	// manyFailed is the number of failed members for each live one above which a
+	// pass is so slow that wide guesses are worth some of its turns.
+	manyFailed = wideSearch * maxShareTurns
+)
 
-// planGuesses adds the likeliest of that many failed members to the round.
-func (rc *Reconnector) planGuesses(failed int) {
-	// All live members search, so together they cover as many ranks.
-	depth := max(rc.table.Live(), 2)
-	if failed <= fewFailed*depth {
-		return
-	}
-	rc.streamGuesses = !rc.streamGuesses
+// depth returns the number of ranks that the live members cover together.
+func (rc *Reconnector) depth() int { return max(rc.table.Live(), 2) }
+
+// planGuesses adds one of the likeliest members of each ranking to the round.
+func (rc *Reconnector) planGuesses(wide bool) {
 	for _, rank := range rankings {
-		ref, ok := rc.likelyFailed(rank, depth)
+		ref, ok := rc.likelyFailed(rank, rc.depth(), wide)
 		if !ok || slices.ContainsFunc(rc.round, func(a attempt) bool { return a.ref == ref }) {
 			ref = wire.Self // an idle attempt, so that the turns keep their times
 		}
-		rc.round = append(rc.round, attempt{ref, rc.streamGuesses})
+		rc.round = append(rc.round, attempt{ref, rc.streamGuesses && !wide})
 	}
 }
 
 // likelyFailed returns the highest in a random sample of one in depth failed
 // members. On average it has that place in the ranking, and needs no sorting.
-// It leaves ended processes to the turns.
-func (rc *Reconnector) likelyFailed(rank ranking, depth int) (best wire.Ref, found bool) {
+// Only a wide search includes ended processes: they may have been restarted.
+func (rc *Reconnector) likelyFailed(rank ranking, depth int, wide bool) (best wire.Ref, found bool) {
+	if wide {
+		depth *= wideSearch
+	}
 	var highest time.Duration
 	for ref := range rc.table.Refs() {
 		r := rc.table.Row(ref)
-		if r.State() != wire.Failed || r.Cause() == wire.Ended || rc.Rand.IntN(depth) != 0 {
+		if r.State() != wire.Failed || r.Cause() == wire.Ended && !wide || rc.Rand.IntN(depth) != 0 {
 			continue
 		}
 		lead := time.Duration(rc.table.Epoch() - r.Identity().Epoch) // an epoch is the time of a start

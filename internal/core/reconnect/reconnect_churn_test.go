@@ -172,16 +172,37 @@ func TestHealingDoesNotDependOnTheDead(t *testing.T) {
 	}
 }
 
+// Older members that vanish during a partition lead all rankings, and a pass
+// takes ten minutes.
+func TestHealingLooksBeyondTheLikeliest(t *testing.T) {
+	testenv.Long(t)
+	for seed := range uint64(5) {
+		c := &churn{Sim: sim.New(seed)}
+		c.pass(time.Hour)
+		c.start(2, 2)
+		c.bury(1000, 5*time.Second, 0, 1)
+		c.cut()
+		c.buryApart(10, 30*time.Minute)
+		c.pass(6 * time.Minute)
+		c.Net.Heal()
+		if !c.RunUntil(c.Now()+90*time.Second, c.merged) {
+			t.Errorf("seed %d: not merged after 90 s", seed)
+		}
+	}
+}
+
 // Any number of failed members costs at most 13 pings in an interval. Over TLS,
 // traffic-idles leaves no room for more.
 func TestSearchAmongTheDeadIsBounded(t *testing.T) {
-	c := &churn{Sim: sim.New(1)}
-	c.start(1, 1)
-	c.bury(1000, time.Second, 0, 1)
-	m := c.Node("n0-0").M
-	before := m.Stats().Retries
-	c.pass(100 * c.Params.ReconnectInterval)
-	if n := m.Stats().Retries - before; n > 1300 {
-		t.Errorf("%d pings in 100 intervals", n)
+	for _, dead := range []int{40, 140, 150, 1000} {
+		c := &churn{Sim: sim.New(1)}
+		c.start(1, 1)
+		c.bury(dead, time.Second, 0, 1)
+		m := c.Node("n0-0").M
+		before := m.Stats().Retries
+		c.pass(100 * c.Params.ReconnectInterval)
+		if n := m.Stats().Retries - before; n > 1300 {
+			t.Errorf("%d pings in 100 intervals, among %d failed members", n, dead)
+		}
 	}
 }

@@ -5,9 +5,12 @@ import (
 	"time"
 
 	"github.com/swim-go/swim"
+	"github.com/swim-go/swim/codec"
 	"github.com/swim-go/swim/internal/node"
+	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/internal/test/testenv"
 	"github.com/swim-go/swim/transport"
+	"github.com/swim-go/swim/wire"
 )
 
 // stoppable is a transport of a process that can be stopped: then nothing is
@@ -132,4 +135,59 @@ func wantRunning(t *testing.T, nodes []*swim.Node, exceptE bool) {
 			t.Errorf("%s found %d processes ended", n.Local().Name, crashed)
 		}
 	}
+}
+
+// pausingCodec lets the node pause once, while it responds to a ping.
+type pausingCodec struct {
+	codec.Msgpack
+	pause chan func()
+}
+
+func (c pausingCodec) Append(dst []byte, m *wire.Message) ([]byte, error) {
+	if m.Kind == protocol.Ack {
+		select {
+		case pause := <-c.pause:
+			pause()
+		default:
+		}
+	}
+	return c.Msgpack.Append(dst, m)
+}
+
+// On a busy host, a pause often begins while the node catches up on the last one.
+func TestPauseWhileCatchingUpEndsMajority(t *testing.T) {
+	bubble(t, func(t *testing.T, n network) {
+		n.SetFaults(transport.Faults{MinDelay: time.Millisecond})
+		own, pause := &stoppable{running: make(chan struct{}, 1)}, make(chan func(), 1)
+		own.running <- struct{}{}
+		a := n.start("a", func(c *swim.Config) {
+			own.Memory, c.Transport, c.Codec = c.Transport.(*transport.Memory), own, pausingCodec{pause: pause}
+		})
+		n.cluster("b", "c")
+		n.join(a, "b", "c")
+		time.Sleep(10 * time.Second)
+
+		<-own.running
+		resume, _ := node.Of(a).Pause()
+		time.Sleep(2 * time.Second)
+		resume()
+		time.Sleep(time.Millisecond)
+		pause <- func() {
+			n.Isolate("a")
+			time.Sleep(40 * time.Second)
+		}
+		own.running <- struct{}{}
+		time.Sleep(40 * time.Second)
+		for range 100 {
+			time.Sleep(10 * time.Millisecond)
+			if a.Majority(3) {
+				t.Fatal("it has a majority, although no member has answered since the pause")
+			}
+		}
+		n.Heal()
+		time.Sleep(10 * time.Second)
+		if !a.Majority(3) {
+			t.Error("it has no majority after the repair")
+		}
+	})
 }

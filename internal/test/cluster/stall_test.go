@@ -137,14 +137,16 @@ func wantRunning(t *testing.T, nodes []*swim.Node, exceptE bool) {
 	}
 }
 
-// pausingCodec lets the node pause once, while it responds to a ping.
+// pausingCodec lets the node pause while it sends messages of a kind, once for
+// each function in the channel.
 type pausingCodec struct {
 	codec.Msgpack
+	kind  uint8
 	pause chan func()
 }
 
 func (c pausingCodec) Append(dst []byte, m *wire.Message) ([]byte, error) {
-	if m.Kind == protocol.Ack {
+	if m.Kind == c.kind {
 		select {
 		case pause := <-c.pause:
 			pause()
@@ -161,7 +163,7 @@ func TestPauseWhileCatchingUpEndsMajority(t *testing.T) {
 		own, pause := &stoppable{running: make(chan struct{}, 1)}, make(chan func(), 1)
 		own.running <- struct{}{}
 		a := n.start("a", func(c *swim.Config) {
-			own.Memory, c.Transport, c.Codec = c.Transport.(*transport.Memory), own, pausingCodec{pause: pause}
+			own.Memory, c.Transport, c.Codec = c.Transport.(*transport.Memory), own, pausingCodec{kind: protocol.Ack, pause: pause}
 		})
 		n.cluster("b", "c")
 		n.join(a, "b", "c")
@@ -188,6 +190,31 @@ func TestPauseWhileCatchingUpEndsMajority(t *testing.T) {
 		time.Sleep(10 * time.Second)
 		if !a.Majority(3) {
 			t.Error("it has no majority after the repair")
+		}
+	})
+}
+
+// A slow layer looks like a pause. The pings after a pause must not cause the
+// next one, and so keep the node from all other work.
+func TestSlowPingsDoNotStarveCalls(t *testing.T) {
+	testenv.Long(t)
+	bubble(t, func(t *testing.T, n network) {
+		n.SetFaults(transport.Faults{MinDelay: time.Millisecond})
+		pause := make(chan func(), 300)
+		a := n.start("a", func(c *swim.Config) { c.Codec = pausingCodec{kind: protocol.Ping, pause: pause} })
+		n.cluster("b", "c", "d", "e")
+		n.join(a, "b")
+		time.Sleep(10 * time.Second)
+		for range cap(pause) {
+			pause <- func() { time.Sleep(1250 * time.Millisecond) }
+		}
+		for len(pause) > 0 {
+			before := len(pause)
+			a.Stats()
+			if pings := before - len(pause); pings > cap(pause)/2 {
+				t.Errorf("Stats waited for %d pings", pings)
+			}
+			time.Sleep(time.Second)
 		}
 	})
 }

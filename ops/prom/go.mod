@@ -4,7 +4,7 @@ go 1.26.0
 
 require (
 	github.com/prometheus/client_golang v1.25.0
-	github.com/swim-go/swim v0.0.0-20261231024114-c0b1c942ad9c
+	github.com/swim-go/swim v0.0.0-20261231043212-4e2bd50d4d97
 )
 
 require (

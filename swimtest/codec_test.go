@@ -3,11 +3,11 @@ package swimtest
 import (
 	"bytes"
 	"errors"
-	"runtime"
 	"slices"
 	"sync"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/swim-go/swim"
 	"github.com/swim-go/swim/codec"
@@ -222,17 +222,29 @@ func secretive() func() swim.Codec {
 	}
 }
 
+// overlap finds concurrent calls of a layer.
+type overlap struct{ inside, calls atomic.Int32 }
+
+// found reports whether another call runs. The first calls sleep: on a busy
+// machine, a goroutine that only yields can finish before the next one starts.
+func (o *overlap) found() bool {
+	defer o.inside.Add(-1)
+	if o.inside.Add(1) > 1 {
+		return true
+	}
+	if o.calls.Add(1) <= 20 {
+		time.Sleep(5 * time.Millisecond)
+	}
+	return false
+}
+
 // lonely makes codecs whose Append fails while another call runs.
 func lonely() func() swim.Codec {
-	var inside atomic.Int32
+	var o overlap
 	return func() swim.Codec {
 		return faultyCodec{append: func(dst []byte, m *wire.Message) ([]byte, error) {
-			defer inside.Add(-1)
-			if inside.Add(1) > 1 {
+			if o.found() {
 				return dst, errBroken
-			}
-			for range 10 {
-				runtime.Gosched()
 			}
 			return good.Append(dst, m)
 		}}

@@ -2,10 +2,8 @@ package swimtest
 
 import (
 	"fmt"
-	"runtime"
 	"slices"
 	"strings"
-	"sync/atomic"
 	"testing"
 
 	"github.com/swim-go/swim"
@@ -65,7 +63,6 @@ func TestBrokenSealers(t *testing.T) {
 			}
 		}
 	}
-	var inside atomic.Int32
 	catches(t, sealerSentences, false, slices.Concat(subtleSealers(), forgeableSealers(), []broken[func() swim.Sealer]{
 		{
 			fault: "each sealer has a key of its own", sentence: "A node opens messages of another node",
@@ -180,16 +177,15 @@ func TestBrokenSealers(t *testing.T) {
 		},
 		{
 			fault: "it cannot be used concurrently", sentence: "Methods can be called concurrently",
-			bind: faulty(faultySealer{seal: func(s swim.Sealer, dst, plain, header []byte) ([]byte, error) {
-				defer inside.Add(-1)
-				if inside.Add(1) > 1 {
-					return dst, errBroken
-				}
-				for range 10 {
-					runtime.Gosched()
-				}
-				return s.Seal(dst, plain, header)
-			}}),
+			bind: func(t *testing.T) func() swim.Sealer {
+				var o overlap
+				return faulty(faultySealer{seal: func(s swim.Sealer, dst, plain, header []byte) ([]byte, error) {
+					if o.found() {
+						return dst, errBroken
+					}
+					return s.Seal(dst, plain, header)
+				}})(t)
+			},
 		},
 		{
 			fault: "it is invalid", sentence: "Validate accepts a valid layer",

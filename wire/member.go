@@ -73,7 +73,8 @@ const (
 	// Ended: its host has closed the connections of the process.
 	Ended
 	// Dismissed is no finding. It marks the update of a Failed member that
-	// the user of the member From has dismissed.
+	// the user of the member From has dismissed. Without From, it only says that
+	// a Failed or Left member is not expected back.
 	Dismissed
 )
 

@@ -68,22 +68,29 @@ func (m *Machine) suspectDeparture(ref wire.Ref, u *wire.Update, spread bool) {
 }
 
 func isForceLeave(u *wire.Update) bool {
-	return u.State == wire.Failed && u.Cause == wire.Dismissed && u.From != ""
+	return u.Cause == wire.Dismissed && (u.State == wire.Failed || u.State == wire.Left && u.From == "")
 }
 
-// applyForceLeave applies the force-leave of another node, and its failure.
+// applyForceLeave applies the force-leave of another node, and the failure or
+// departure that it is about.
 func (m *Machine) applyForceLeave(u *wire.Update, fromList, spread bool) {
 	if protocol.CheckUpdate(u) != nil {
 		m.env.Stats.ClaimsInvalid++
 		return
 	}
-	failure := *u
-	failure.Cause = wire.Silent
-	// The suspicion does not wait for a probe, since the force-leave is kept with it.
-	if _, live := m.table.FindPeer(u.Name); live && (fromList || !m.suspicions.HadTimeToRefute(u)) {
-		failure.State, failure.From = wire.Suspect, ""
+	if u.State == wire.Left {
+		m.applyUpdate(u, fromList, spread)
+	} else {
+		failure := *u
+		if u.From != "" { // after a write-off, users would see this cause
+			failure.Cause = wire.Silent
+		}
+		// The suspicion does not wait for a probe, since the force-leave is kept with it.
+		if _, live := m.table.FindPeer(u.Name); live && (fromList || !m.suspicions.HadTimeToRefute(u)) {
+			failure.State, failure.From = wire.Suspect, ""
+		}
+		m.applyUpdate(&failure, false, spread)
 	}
-	m.applyUpdate(&failure, false, spread)
 	if ref, ok := m.table.Find(u.Name); ok && ref != wire.Self {
 		m.view.ForceLeave(ref, u.From, &u.Member, spread)
 	}

@@ -35,6 +35,20 @@ func (n *Node) Dismiss(ctx context.Context, name string) error {
 	return nil
 }
 
+// WriteOff tells all nodes that a process which has failed or left is not
+// expected back. A guest has no way to, and neither has a node that has left.
+func (i Inspector) WriteOff(name string, epoch uint64) {
+	if n := i.node; n.layers.Guest == nil {
+		_ = n.input(n.Context, func(now time.Duration) { n.machine.WriteOff(now, name, epoch) })
+	}
+}
+
+// WrittenOff returns the names of the members that are dismissed or written off.
+func (i Inspector) WrittenOff() (names map[string]bool) {
+	i.node.look(func() { names = i.node.machine.WrittenOff() })
+	return names
+}
+
 // neverListed is an ErrUnknownMember for a name that no member in any state has.
 type neverListed string
 

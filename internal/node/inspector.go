@@ -11,8 +11,8 @@ import (
 	"github.com/swim-go/swim/internal/node/snapshot"
 )
 
-// Inspector has what packages ops/status and swimtest need of a node, and the
-// root package does not show. The checks of faults are in check.go.
+// Inspector has what the other public packages need of a node, and the root
+// package does not show. The checks of faults are in check.go.
 type Inspector struct{ node *Node }
 
 // Of returns the Inspector of a *swim.Node. Package swim sets it.
@@ -87,6 +87,25 @@ func (i Inspector) OversizedState(ctx context.Context, test bool) error {
 	}
 	if problem := s.problem.Load(); problem != nil && cause.Of(*problem) == cause.ErrStateSize && !s.merged.Load() {
 		return *problem
+	}
+	return nil
+}
+
+// CallbackDelay returns how far the Delegate is behind.
+func (i Inspector) CallbackDelay() time.Duration {
+	if i.node.delivery == nil {
+		return 0
+	}
+	return i.node.delivery.Delay()
+}
+
+// SetRegistry sets the function that RegistryProblem calls.
+func (i Inspector) SetRegistry(problem func() error) { i.node.registry.Store(&problem) }
+
+// RegistryProblem returns which copies of the node's registry stay behind, or nil.
+func (i Inspector) RegistryProblem() error {
+	if problem := i.node.registry.Load(); problem != nil {
+		return (*problem)()
 	}
 	return nil
 }

@@ -3,6 +3,7 @@ package view
 import (
 	"github.com/swim-go/swim/internal/core/member"
 	"github.com/swim-go/swim/internal/core/step"
+	"github.com/swim-go/swim/internal/protocol"
 	"github.com/swim-go/swim/wire"
 )
 
@@ -17,24 +18,30 @@ import (
 // a Codec that drops the Cause, a force-leave stays at its node, and each
 // comparison with that node exchanges whole lists until the member is
 // forgotten.
+//
+// A write-off is a force-leave without an author, of a member that has failed or
+// left. It spreads in the same way, but users see no change: it only tells
+// package ring that the member is not expected back.
 
 // forceLeave is the note for one incarnation of a member.
 type forceLeave struct {
-	by          string
+	by          string // "" in a write-off
 	epoch       uint64
 	incarnation uint32
 }
 
 // covers reports whether d applies to a member, now or when its suspicion ends.
 func (d forceLeave) covers(seen wire.Member) bool {
-	return seen.Epoch == d.epoch && seen.Incarnation == d.incarnation && (seen.State == wire.Suspect || seen.State == wire.Failed)
+	return seen.Epoch == d.epoch && seen.Incarnation == d.incarnation && seen.State != wire.Alive
 }
 
-// ForceLeave keeps the first force-leave of a member's incarnation. by may
-// refer to a packet.
+// ForceLeave keeps the first force-leave of a member's incarnation, which also
+// replaces a write-off. by may refer to a packet.
 func (v *View) ForceLeave(ref wire.Ref, by string, of *wire.Member, spread bool) {
 	d := forceLeave{by, of.Epoch, of.Incarnation}
-	if _, noted := v.forceLeaves[ref]; noted || !d.covers(v.table.View(ref)) {
+	old, noted := v.forceLeaves[ref]
+	isNews := !noted || old.by == "" && by != ""
+	if !isNews || !d.covers(v.table.View(ref)) {
 		return
 	}
 	if v.forceLeaves == nil {
@@ -58,46 +65,60 @@ func (v *View) reviewForceLeave(ref wire.Ref) {
 	switch seen := v.table.View(ref); {
 	case !d.covers(seen):
 		delete(v.forceLeaves, ref)
-	case seen.State == wire.Failed:
+	case seen.State == wire.Failed && d.by != "":
 		v.out.Event(step.Event{Kind: step.Dismissed, After: seen, By: d.by})
 	}
 }
 
-// Forced reports whether a member has a force-leave, also if its failure is only
-// a local state.
-func (v *View) Forced(ref wire.Ref) bool {
-	_, noted := v.forceLeaves[ref]
-	return noted
-}
+// Forced reports whether a user has forced a member to leave, also if its failure
+// is only a local state.
+func (v *View) Forced(ref wire.Ref) bool { return v.forceLeaves[ref].by != "" }
 
-// ForcedBy returns the member that has forced a failed member to leave, or "".
-// Other nodes are not told while the failure is only a local state; see
-// partition/isolation.go.
-func (v *View) ForcedBy(ref wire.Ref) string {
-	if v.table.Row(ref).State() != wire.Failed {
-		return ""
+// WrittenOff returns the names of the members with a force-leave or a write-off.
+func (v *View) WrittenOff() map[string]bool {
+	names := make(map[string]bool, len(v.forceLeaves))
+	for ref := range v.forceLeaves {
+		names[v.table.Name(ref)] = true
 	}
-	return v.forceLeaves[ref].by
+	return names
 }
 
-// SpreadForceLeave gossips the force-leave of a failed row, if it has one.
+// ForcedBy returns the author of the force-leave that other nodes are told of, or
+// false if there is none. They are not told while the failure is only a local
+// state; see partition/isolation.go. A row that has left has only a write-off.
+func (v *View) ForcedBy(ref wire.Ref) (by string, ok bool) {
+	state := v.table.Row(ref).State()
+	if protocol.Live(state) {
+		return "", false
+	}
+	d, noted := v.forceLeaves[ref]
+	if state == wire.Left {
+		return "", noted
+	}
+	return d.by, noted
+}
+
+// SpreadForceLeave gossips the force-leave of a row, if it has one.
 func (v *View) SpreadForceLeave(ref wire.Ref) {
-	if v.ForcedBy(ref) != "" {
+	if by, ok := v.ForcedBy(ref); ok {
 		u := v.table.Update(ref, v.Now())
-		u.From, u.Cause = v.ForcedBy(ref), wire.Dismissed
+		u.From, u.Cause = by, wire.Dismissed
 		v.gossip.Replace(u)
 		v.gossip.Hurry()
 	}
 }
 
-// ForceLeaveDigest returns the digest of the failed rows with a force-leave, or
-// 0 if there are none. The hashes of rows omit force-leaves: otherwise
-// each comparison with the first release, which keeps none, would find a
-// difference.
+// ForceLeaveDigest returns the digest of the rows with a force-leave, or 0 if
+// there are none. The hashes of rows omit force-leaves: otherwise each
+// comparison with the first release, which keeps none, would find a difference.
 func (v *View) ForceLeaveDigest() (sum uint64) {
 	for ref, d := range v.forceLeaves {
-		if v.ForcedBy(ref) != "" {
-			sum += member.Mix(member.Hash(v.table.Name(ref), 0) + member.Mix(d.epoch) + uint64(d.incarnation))
+		id := member.Mix(member.Hash(v.table.Name(ref), 0) + member.Mix(d.epoch) + uint64(d.incarnation))
+		switch by, ok := v.ForcedBy(ref); {
+		case by != "":
+			sum += id
+		case ok:
+			sum += member.Mix(id)
 		}
 	}
 	return sum

@@ -188,3 +188,30 @@ func TestSuspicionDoesNotEndInAForceLeave(t *testing.T) {
 		}
 	}
 }
+
+func TestWriteOffSpreadsUnseen(t *testing.T) {
+	for _, state := range []wire.State{wire.Failed, wire.Left} {
+		b := coretest.New(t)
+		b.Meet("a")
+		b.Gossip("a", coretest.Update("x", 0, state, ""))
+		u := dismissal("x", 0, "")
+		u.State = state
+		b.Gossip("a", u)
+		if len(b.Events) > 0 || !b.M.WrittenOff()["x"] {
+			t.Errorf("%v: written off are %v, with the events %+v", state, b.M.WrittenOff(), b.Events)
+		}
+		sent := coretest.About("x", b.Packets)
+		if sent = append(sent, coretest.About("x", coretest.Plain(b.Until(300*time.Millisecond)))...); !slices.Contains(sent, u) {
+			t.Errorf("%v: it gossips %+v", state, sent)
+		}
+		b.M.Dismiss(b.Now, "x")
+		if b.Collect(); (dismisser(b) == "self") != (state == wire.Failed) {
+			t.Errorf("%v: a later dismissal causes %+v", state, b.Events)
+		}
+		b.Answer("x", coretest.Update("x", 1, wire.Alive, ""))
+		b.M.WriteOff(b.Now, "x", 1)
+		if b.M.WrittenOff()["x"] {
+			t.Errorf("%v: it is written off after its return", state)
+		}
+	}
+}

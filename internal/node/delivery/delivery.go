@@ -53,6 +53,7 @@ type Delivery struct {
 	nextCame   arrival           // of its payload
 	kind       int               // index of the kind of callbacks that has the next turn
 	waited     atomic.Int64      // see Waited
+	began      atomic.Int64      // Elapsed at the start of the running callback, or 0
 
 	mu      sync.Mutex
 	senders shares    // of messages
@@ -277,7 +278,9 @@ func (d *Delivery) call(f func()) {
 		return
 	}
 	returned := false
+	d.began.Store(int64(max(d.Elapsed(), 1)))
 	defer func() {
+		d.began.Store(0)
 		if p := recover(); !returned {
 			d.Log.Ended("delegate", p)
 		}
@@ -326,6 +329,16 @@ func (d *Delivery) notifyPing() bool {
 
 // Waited returns how long the payload of the running callback was queued.
 func (d *Delivery) Waited() time.Duration { return time.Duration(d.waited.Load()) }
+
+// Delay returns Waited plus the time for which the callback has run, or 0 between
+// callbacks.
+func (d *Delivery) Delay() time.Duration {
+	began := time.Duration(d.began.Load())
+	if began == 0 {
+		return 0
+	}
+	return d.Waited() + d.Elapsed() - began
+}
 
 // Queued returns the numbers of messages and of broadcasts that wait.
 func (d *Delivery) Queued() (messages, broadcasts int) { return len(d.messages), d.heard.len() }

@@ -46,7 +46,7 @@ func (r *run) call(p *process, s *step) {
 		ctx, cancel := context.WithTimeout(ctx, callLimits[c.method])
 		r.background.Go(func() { r.finish(c, p.node.Ready(ctx)); cancel() })
 	case dismiss:
-		r.dismissFailed(p)
+		r.dismissGone(p, s.every > 0)
 	case send:
 		for _, at := range s.b {
 			if to := r.lastAt(at); to != nil {

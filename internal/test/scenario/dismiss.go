@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/swim-go/swim"
+	"github.com/swim-go/swim/internal/node"
 )
 
 // firstDismissingSeed is the first seed whose plan has dismissals. Those below
@@ -22,8 +23,16 @@ func (g *generator) dismissals() {
 	}
 }
 
-func (r *run) dismissFailed(p *process) {
-	for _, m := range p.node.Members(swim.Failed) {
+// dismissGone dismisses the members that have failed or left. A repeated step
+// first writes a failed member off, as a ring does.
+func (r *run) dismissGone(p *process, repeated bool) {
+	inspector := node.Of(p.node)
+	writtenOff := inspector.WrittenOff()
+	for _, m := range p.node.Members(swim.Failed, swim.Left) {
+		if repeated && m.State == swim.Failed && !writtenOff[m.Name] {
+			inspector.WriteOff(m.Name, m.Epoch)
+			continue
+		}
 		c := r.begin(p, "Dismiss", 0)
 		r.finish(c, p.node.Dismiss(context.Background(), m.Name))
 	}

@@ -87,7 +87,7 @@ const (
 	send      kind = "send" // to those at b
 	ask       kind = "ask"
 	rotate    kind = "rotate"  // the key of all places
-	dismiss   kind = "dismiss" // all members that they list as failed
+	dismiss   kind = "dismiss" // all members that they list as failed or left
 	join      kind = "join"    // through those at b
 	ready     kind = "ready"
 	publish   kind = "publish" // changes their tables; in a plan with this step, all have a registry

@@ -38,6 +38,37 @@ func BenchmarkOwners3(b *testing.B) {
 	benchmarkLookups(b, func(s *Snapshot, key string) { s.Owners(key, 3) })
 }
 
+// BenchmarkZones finds three copies. Zones of different sizes are the hard case.
+func BenchmarkZones(b *testing.B) {
+	for _, n := range []int{12, 1000} {
+		for _, layout := range []struct {
+			name string
+			zone func(i int) int
+		}{
+			{"none", func(int) int { return 0 }},
+			{"two", func(i int) int { return i % 2 }},
+			{"three", func(i int) int { return i % 3 }},
+			{"3:2:1", func(i int) int { return []int{0, 0, 0, 1, 1, 2}[i%6] }},
+			{"4:1:1", func(i int) int { return min(i%6, 2) }},
+			{"one_lone", func(i int) int { return min(i, 1+i%2) }},
+			{"two_lone", func(i int) int { return min(i, 2) }},
+			{"all_lone", func(i int) int { return i }},
+		} {
+			b.Run(fmt.Sprint(n, "/", layout.name), func(b *testing.B) {
+				members := cluster(n)
+				for i := range members {
+					members[i].Meta = fmt.Sprint(layout.zone(i), "/w")
+				}
+				s, keys := New(members, zoned), keys(1024)
+				b.ReportAllocs()
+				for i := 0; b.Loop(); i++ {
+					s.Owners(keys[i%len(keys)], 3)
+				}
+			})
+		}
+	}
+}
+
 // BenchmarkJoinLeave measures the cost of a member that joins and leaves.
 func BenchmarkJoinLeave(b *testing.B) {
 	for _, n := range benchSizes {

@@ -117,8 +117,8 @@ func (c *circle) preceding(at cursor) cursor {
 	return cursor{i, stops[len(stops)-n-1:]}
 }
 
-// holders appends the first n different owners from a point on. There must be
-// that many. dst is empty.
+// holders appends the owners from a point on that dst lacks, until it has n.
+// There must be that many.
 func (c *circle) holders(dst []uint32, at cursor, n int) []uint32 {
 	for ; len(dst) < n; at = c.following(at) {
 		if owner := c.owner(at); !slices.Contains(dst, owner) {

@@ -138,7 +138,8 @@ func (s *Snapshot) leaver(after *Snapshot) int {
 
 // changed iterates over ranges outside of which no key moves, in order and with
 // gaps between them. A key stays if the points of all its copies are in arcs
-// that both snapshots share, and no owner in these arcs was restarted or gone.
+// that both snapshots share, and no owner in these arcs was restarted, is gone
+// or has changed its zone.
 func (d *difference) changed() iter.Seq[Range] {
 	return func(yield func(Range) bool) {
 		before, after := d.before, d.after
@@ -148,7 +149,7 @@ func (d *difference) changed() iter.Seq[Range] {
 		}
 		ended := make([]bool, len(before.arcs))
 		for i, now := range d.now {
-			if now < 0 {
+			if now < 0 || before.zoneOf(i) != after.zoneOf(now) {
 				for point := range before.pointsOf(i) {
 					ended[point>>before.shift] = true
 				}
@@ -175,13 +176,21 @@ func (d *difference) changed() iter.Seq[Range] {
 // lastWithin returns the last hash whose copies all have their points in the
 // given consecutive arcs, or false if there is none.
 func (d *difference) lastWithin(arcs []*arc) (uint64, bool) {
-	d.had = d.had[:0]
+	before := d.before
+	zones := min(d.copies, max(before.zoneCount, d.after.zoneCount))
+	members, firsts := d.had[:0], d.has[:0] // firsts has a member of each zone
+	defer func() { d.had, d.has = members, firsts }()
 	for _, a := range slices.Backward(arcs) {
 		for _, s := range slices.Backward(a.stops) {
-			if !slices.Contains(d.had, s.owner) {
-				if d.had = append(d.had, s.owner); len(d.had) == d.copies {
-					return s.point(), true
-				}
+			owner := before.positions[s.owner]
+			if len(members) < d.copies && !slices.Contains(members, owner) {
+				members = append(members, owner)
+			}
+			if len(firsts) == 0 || before.zones != nil && !before.hasZone(firsts, before.zones[owner]) {
+				firsts = append(firsts, owner)
+			}
+			if len(members) == d.copies && len(firsts) >= zones {
+				return s.point(), true
 			}
 		}
 	}
@@ -191,8 +200,8 @@ func (d *difference) lastWithin(arcs []*arc) (uint64, bool) {
 // extend adds the next range, in which the owners do not change. It yields the
 // moves that end before it.
 func (d *difference) extend(r Range, at *[2]walk, yield func(Move) bool) bool {
-	d.had = d.before.holders(d.had[:0], at[0].at, min(d.copies, d.before.owning))
-	d.has = d.after.holders(d.has[:0], at[1].at, min(d.copies, d.after.owning))
+	d.had = d.before.keepers(d.had[:0], at[0].at, min(d.copies, d.before.owning))
+	d.has = d.after.keepers(d.has[:0], at[1].at, min(d.copies, d.after.owning))
 	d.moves = d.moves[:0]
 	for _, to := range d.has {
 		if !isGone(d.after.members[to]) && !slices.ContainsFunc(d.had, func(owner uint32) bool { return d.now[owner] == int(to) }) {

@@ -195,18 +195,60 @@ func TestRollingRestartChangesNoOwner(t *testing.T) {
 }
 
 func TestDismissalEndsTheGrace(t *testing.T) {
+	for _, how := range []string{"kill", "leave"} {
+		t.Run(how, func(t *testing.T) {
+			testenv.Virtual(t, func(t *testing.T) {
+				g := newGraceful(t, 5)
+				if how == "leave" {
+					g.Nodes[1].Leave(t.Context())
+				}
+				g.Kill(1)
+				time.Sleep(10 * time.Second)
+				g.wantPlace("node-1", true)
+				g.Partition([]int{0, 2, 3}, []int{4})
+				if err := g.Nodes[0].Dismiss(t.Context(), "node-1"); err != nil {
+					t.Fatal(err)
+				}
+				time.Sleep(15 * time.Second)
+				g.Network.Heal()
+				time.Sleep(15 * time.Second)
+				g.Start(g.configure)
+				time.Sleep(2 * time.Second)
+				g.wantPlace("node-1", false)
+				if peer, _ := g.Nodes[2].Peer("node-1"); (peer.By == "") != (how == "leave") {
+					t.Errorf("it is listed as %+v", peer)
+				}
+				g.restart("node-1") // the next process has a grace again
+				g.AwaitMembers()
+				g.Kill(6)
+				time.Sleep(10 * time.Second)
+				g.wantPlace("node-1", true)
+			})
+		})
+	}
+}
+
+// The ring exchanges member lists after each absence of its node.
+func TestFlappingMemberStaysOut(t *testing.T) {
+	testenv.Long(t)
 	testenv.Virtual(t, func(t *testing.T) {
-		g := newGraceful(t, 4)
-		g.Kill(1)
-		time.Sleep(10 * time.Second)
-		g.wantPlace("node-1", true)
-		if err := g.Nodes[0].Dismiss(t.Context(), "node-1"); err != nil {
-			t.Fatal(err)
+		c := swimtest.NewCluster(t, 7, func(_ int, cfg *swim.Config) { cfg.Logger = slog.New(slog.DiscardHandler) })
+		Follow(t.Context(), c.Nodes[4], Options{Grace: 10 * time.Minute})
+		c.Nodes[6].Leave(t.Context())
+		c.Kill(6)
+		returns := 0
+		for range 14 {
+			c.Partition([]int{4}, []int{0, 1, 2, 3, 5})
+			time.Sleep(20 * time.Second)
+			c.Network.Heal()
+			time.Sleep(20 * time.Second)
+			if m, _ := c.Nodes[0].Member("node-4"); !isGone(m) {
+				returns++
+			}
 		}
-		time.Sleep(3 * time.Second)
-		g.Start(g.configure)
-		time.Sleep(2 * time.Second)
-		g.wantPlace("node-1", false)
+		if returns > 7 {
+			t.Errorf("the member has returned after %d of 14 outages", returns)
+		}
 	})
 }
 

@@ -28,17 +28,26 @@ func (s *Snapshot) next(members []swim.Member, o *Options) *Snapshot {
 	next := &Snapshot{local: s.local, version: s.version + 1}
 	next.members, next.weights = members, make([]uint8, len(members))
 	was := make([]int32, len(members)) // the position of each member in s, or -1
+	if o.Zone != nil {
+		next.zoneNames = make([]string, len(members))
+	}
 	total := 0
 	for i, old := range pairs(members, s.members) {
-		if was[i] = int32(old); old >= 0 && s.members[old] == members[i] {
-			next.weights[i] = s.weights[old]
+		was[i] = int32(old)
+		var zone string
+		if old >= 0 && s.members[old] == members[i] {
+			next.weights[i], zone = s.weights[old], s.zoneOf(old)
 		} else {
-			next.weights[i] = uint8(o.weight(members[i]))
+			next.weights[i], zone = uint8(o.weight(members[i])), o.zone(members[i])
+		}
+		if o.Zone != nil {
+			next.zoneNames[i] = zone
 		}
 		total += int(next.weights[i])
 	}
 	next.perUnit = perUnit(total)
 	next.draw(s, was)
+	next.drawZones(s, was)
 	return next
 }
 

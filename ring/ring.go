@@ -11,7 +11,8 @@
 // A member that joins takes keys from all others, and one that fails or leaves
 // gives its keys to all others. No other key moves. Suspect members keep their
 // keys, since most of them are alive. With [Options.Grace], a member also keeps
-// them while it is restarted.
+// them while it is restarted. With [Options.Zone], the copies of a key are in
+// different zones.
 //
 // The ring says where keys belong, and moves no data. docs/sharding.md shows
 // how a store hands its keys over.
@@ -38,14 +39,23 @@ type Options struct {
 	// one copy less. If it is back in time, no key changes its owners.
 	//
 	// The time counts from [swim.Peer.Gone], so nodes that start meanwhile
-	// have the same ring. After a pause or a partition, the ring calls
-	// [swim.Node.Join] with a member to learn that time.
+	// have the same ring. After a pause or a partition, the ring exchanges
+	// member lists with another node to learn that time.
+	//
 	// [swim.Node.Dismiss] ends a grace early, and a member of weight 0 has none.
+	// While several members are away, each new name that joins ends the grace
+	// of one of them; docs/sharding.md has the rules.
 	//
 	// Choose a time longer than a restart, and below half of
 	// [swim.Timing.ForgetAfter].
 	// Default 0: a member that is gone loses its place at once.
 	Grace time.Duration
+	// Zone returns the zone of a member, such as its rack or data center. It may
+	// depend on the name and metadata of the member, and "" is a zone like any
+	// other. The copies of a key go to different zones, and a zone gets a second
+	// copy only if each zone has one. The first owner of a key does not depend
+	// on zones. Default: one zone for all.
+	Zone func(swim.Member) string
 }
 
 // maxWeight is the maximum of Options.Weight.
@@ -57,6 +67,14 @@ func (o *Options) weight(m swim.Member) int {
 		return 1
 	}
 	return max(0, min(o.Weight(m), maxWeight))
+}
+
+// zone returns the zone of m.
+func (o *Options) zone(m swim.Member) string {
+	if o.Zone == nil {
+		return ""
+	}
+	return o.Zone(m)
 }
 
 // New returns the ring of the given members, which may be in any order. Of
@@ -87,11 +105,12 @@ type link struct {
 }
 
 // Follow returns a ring with the present members of node. The ring follows
-// their changes until ctx ends or the node stops.
+// their changes until ctx ends, or the node leaves or stops. So hand keys over
+// before [swim.Node.Leave], by announcing a weight of 0.
 func Follow(ctx context.Context, node *swim.Node, options Options) *Ring {
 	r := newRing(node.Local().Name, options)
 	events := node.Events(ctx) // before the members are read, so that no change is missed between the two
-	places := places{node: node, options: &r.options}
+	places := newPlaces(node, &r.options)
 	r.update(places.read())
 	go func() {
 		defer close(r.done)

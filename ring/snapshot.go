@@ -15,6 +15,7 @@ type Snapshot struct {
 	numbers []uint32      // of members: the owners of their points
 	perUnit int           // the number of points for each unit of weight
 	circle
+	zoning
 
 	// For a snapshot of a Ring:
 	local   string      // the name of its node
@@ -39,9 +40,17 @@ func (s *Snapshot) Owner(key string) (swim.Member, bool) {
 	return swim.Member{}, false
 }
 
-// firstLive returns the position of the first live member from a point on, or
-// -1 if there is none.
+// firstLive returns the position of the first live member in the order of the
+// copies of a point, or -1 if there is none.
 func (s *Snapshot) firstLive(at cursor) int {
+	for n := 1; n < s.zoneCount; { // the second zone nearly always has one
+		n = min(2*n, s.zoneCount)
+		for _, owner := range s.firstOfZones(make([]uint32, 0, 8), at, n) {
+			if !isGone(s.members[owner]) {
+				return int(owner)
+			}
+		}
+	}
 	for range s.points {
 		if owner := s.owner(at); !isGone(s.members[owner]) {
 			return int(owner)
@@ -52,14 +61,15 @@ func (s *Snapshot) firstLive(at cursor) int {
 }
 
 // Owners returns the members that keep the copies of key, its owner first: n,
-// or all if there are fewer. Members in their grace are left out and not
-// replaced, so the result is empty if all n are gone.
+// or all if there are fewer. They are in different zones, as far as there are
+// any. Members in their grace are left out and not replaced, so the result is
+// empty if all n are gone.
 func (s *Snapshot) Owners(key string, n int) []swim.Member {
 	if n = min(n, s.owning); n <= 0 {
 		return nil
 	}
 	owners := make([]swim.Member, 0, n)
-	for _, owner := range s.holders(make([]uint32, 0, n), s.find(Hash(key)), n) {
+	for _, owner := range s.keepers(make([]uint32, 0, n), s.find(Hash(key)), n) {
 		if m := &s.members[owner]; !isGone(*m) {
 			owners = append(owners, *m)
 		}
@@ -68,24 +78,34 @@ func (s *Snapshot) Owners(key string, n int) []swim.Member {
 }
 
 // Preference iterates over all live members in the order in which they keep the
-// copies of key. Take the first of each zone to find members that do not fail
-// together. Members of weight 0 keep none.
+// copies of key. Members of weight 0 keep none. Use it to search for a key, and
+// [Snapshot.Owners] to place one: only those owners follow the grace and [Diff].
 func (s *Snapshot) Preference(key string) iter.Seq[swim.Member] {
 	return func(yield func(swim.Member) bool) {
 		if s.points == 0 {
 			return
 		}
 		seen := make([]bool, len(s.members))
-		for at, left := s.find(Hash(key)), s.owning; left > 0; at = s.following(at) {
-			owner := s.owner(at)
-			if seen[owner] {
-				continue
-			}
-			if m := s.members[owner]; !isGone(m) && !yield(m) {
-				return
-			}
+		first, left := s.find(Hash(key)), s.owning
+		visit := func(owner uint32) bool {
 			seen[owner] = true
 			left--
+			return isGone(s.members[owner]) || yield(s.members[owner])
+		}
+		if s.zones != nil {
+			met := make([]bool, s.zoneCount)
+			for at := first; s.owning-left < s.zoneCount; at = s.following(at) {
+				owner := s.owner(at)
+				if !met[s.zones[owner]] && !visit(owner) {
+					return
+				}
+				met[s.zones[owner]] = true
+			}
+		}
+		for at := first; left > 0; at = s.following(at) {
+			if owner := s.owner(at); !seen[owner] && !visit(owner) {
+				return
+			}
 		}
 	}
 }
@@ -148,7 +168,8 @@ func (s *Snapshot) sameKeys(o *Snapshot) bool {
 			return i == len(s.members) && j == len(o.members)
 		}
 		a, b := &s.members[i], &o.members[j]
-		if a.Name != b.Name || a.Epoch != b.Epoch || isGone(*a) != isGone(*b) || s.weights[i] != o.weights[j] {
+		if a.Name != b.Name || a.Epoch != b.Epoch || isGone(*a) != isGone(*b) ||
+			s.weights[i] != o.weights[j] || s.zoneOf(i) != o.zoneOf(j) {
 			return false
 		}
 		i, j = i+1, j+1

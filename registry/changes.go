@@ -15,17 +15,17 @@ type Change struct {
 
 // Changes returns a channel with the present entries whose keys have a prefix,
 // followed by their changes, those of this node included. The channel is closed
-// when ctx ends or the node stops. Cancel ctx when you stop reading.
+// when ctx ends or the node leaves or stops. Cancel ctx when you stop reading.
 //
 // A slow reader delays nothing. Behind the change that the channel offers next,
 // the changes of an entry are merged, and those that were undone are dropped.
 // Entries come one by one, also those of one SetAll. To see all or none of
 // them, read [Registry.All].
 func (r *Registry) Changes(ctx context.Context, prefix string) <-chan Change {
-	rd := &reader{prefix: prefix, unread: make(map[Entry]*list.Element), wake: make(chan struct{}, 1)}
+	rd := &reader{prefix: prefix, wake: make(chan struct{}, 1)}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	for _, e := range sorted(r.matching(prefix)) {
+	for e := range each(r.sorted.lend(nil, prefix)) {
 		rd.note(e.Owner, edit{key: e.Key, removed: true}, edit{key: e.Key, value: e.Value})
 	}
 	r.readers[rd] = struct{}{}
@@ -67,8 +67,8 @@ func (r *Registry) feed(ctx context.Context, rd *reader, changes chan<- Change) 
 // an entry that exists or that the caller knows, which limits their number.
 type reader struct {
 	prefix string
-	queue  list.List               // of *difference, the oldest first
-	unread map[Entry]*list.Element // by owner and key
+	queue  list.List                          // of *difference, the oldest first
+	unread shrinkingMap[Entry, *list.Element] // by owner and key
 	wake   chan struct{}
 }
 
@@ -84,16 +84,16 @@ func (rd *reader) note(owner string, before, after edit) {
 		return
 	}
 	id := Entry{Owner: owner, Key: after.key}
-	waiting := rd.unread[id]
+	waiting := rd.unread.m[id]
 	if waiting == nil {
-		rd.unread[id] = rd.queue.PushBack(&difference{owner, before, after})
+		rd.unread.set(id, rd.queue.PushBack(&difference{owner, before, after}))
 		signal(rd.wake)
 		return
 	}
 	d := waiting.Value.(*difference)
 	if d.real = after; d.real == d.known {
 		rd.queue.Remove(waiting)
-		delete(rd.unread, id)
+		rd.unread.delete(id)
 	}
 }
 
@@ -103,7 +103,7 @@ func (rd *reader) take() (Change, bool) {
 		return Change{}, false
 	}
 	d := rd.queue.Remove(rd.queue.Front()).(*difference)
-	delete(rd.unread, Entry{Owner: d.owner, Key: d.real.key})
+	rd.unread.delete(Entry{Owner: d.owner, Key: d.real.key})
 	if d.real.removed {
 		return Change{Entry{d.owner, d.known.key, d.known.value}, true}, true
 	}

@@ -2,8 +2,10 @@ package registry
 
 import (
 	"bytes"
+	"slices"
 
 	"github.com/swim-go/swim"
+	"github.com/swim-go/swim/internal/node"
 )
 
 // delegate handles the payloads of this package, and passes all else on.
@@ -61,11 +63,13 @@ func (r *Registry) start(n *swim.Node) {
 		return
 	}
 	entries, version := r.own.list(), r.own.version
+	slices.SortFunc(entries, byKey)
 	r.replace(&r.own, 0, nil)
 	r.node, r.own.owner = n, n.Local().Name
 	r.replace(&r.own, version, entries)
 	r.nextBatch() // all readers begin with a fetch
 	close(r.started)
+	node.Of(n).SetRegistry(r.lateCopies)
 
 	go r.broadcastBatches()
 	// NotifyEvent alone would keep the entries of a dead member while another

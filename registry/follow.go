@@ -3,13 +3,13 @@ package registry
 import (
 	"context"
 	"errors"
-	"fmt"
 	"math"
 	"math/rand/v2"
 	"sync"
 	"time"
 
 	"github.com/swim-go/swim"
+	"github.com/swim-go/swim/internal/node"
 )
 
 // replica is this node's copy of the table of a live process.
@@ -27,24 +27,22 @@ type fetch struct {
 	id      uint64
 	done    <-chan struct{}
 	cancel  context.CancelFunc
+	began   time.Time
 	asked   time.Time // of the first request, or zero
-	problem error     // why it has not ended
+	paged   time.Time // of the last page that was kept, or zero
+	unsent  error     // of the last request
+	refusal error     // why the last response was dropped, or nil
 	logged  bool
 
 	held      []batch
 	heldBytes int
 
-	response page // with the data of all pages so far; its size is reserved
+	response page // with the data of all pages so far
 }
 
 // unknownBatch stands for batches that may have been lost. No copy has its
 // version, so it always causes a fetch.
 var unknownBatch = notice(math.MaxUint64)
-
-var (
-	errNoResponse = errors.New("no response; if the member has no registry, leave it out with Options.Owners")
-	errIncomplete = errors.New("only a part has arrived")
-)
 
 // observe creates or drops the copy of a member. It goes by the present state of
 // the member, so late and repeated calls do no harm.
@@ -108,7 +106,7 @@ func (r *Registry) advance(c *replica, b batch) {
 
 func (r *Registry) beginFetch(c *replica) {
 	ctx, cancel := context.WithCancel(r.running)
-	c.fetch = &fetch{id: rand.Uint64(), done: ctx.Done(), cancel: cancel, problem: errNoResponse}
+	c.fetch = &fetch{id: rand.Uint64(), done: ctx.Done(), cancel: cancel, began: time.Now(), unsent: errUnconfirmed}
 	r.fetches++
 	go r.request(ctx, c, c.fetch)
 }
@@ -121,7 +119,7 @@ func (r *Registry) endFetch(c *replica) []batch {
 		return nil
 	}
 	f.cancel()
-	r.expect(f, page{})
+	r.dropPages(f)
 	c.fetch, r.held = nil, r.held-f.heldBytes
 	return f.held
 }
@@ -150,23 +148,31 @@ func (r *Registry) request(ctx context.Context, c *replica, f *fetch) {
 	r.mu.Unlock()
 	for wait := firstRetry; ; wait = min(2*wait, lastRetry) {
 		r.mu.Lock()
+		if r.stalled(f) {
+			r.restart(f)
+		}
 		q := request{f.id, c.epoch, c.version, uint64(r.room(c))}
-		if time.Since(f.asked) >= lastRetry-firstRetry {
-			r.report(c, f, f.problem)
+		if time.Since(f.asked) >= lateAfter {
+			r.report(c, f)
 		}
 		r.mu.Unlock()
 		err := r.node.Send(ctx, c.owner, q.encode())
 		r.mu.Lock()
 		if errors.Is(err, swim.ErrNoDelegate) && c.fetch == f { // so it has no registry
 			r.finishFetch(c)
-		} else if err != nil {
-			f.problem = err
 		}
+		f.unsent = err
 		r.mu.Unlock()
 		if !receive(ctx, time.After(wait)) {
 			return
 		}
 	}
+}
+
+// stalled reports whether the rest of a response seems lost, and does not only
+// wait for a callback.
+func (r *Registry) stalled(f *fetch) bool {
+	return f.response.version > 0 && time.Since(f.paged) > stallTime+node.Of(r.node).CallbackDelay()
 }
 
 // patience returns the time for which a fetch keeps its slot. It grows when
@@ -188,14 +194,16 @@ func (r *Registry) receivePage(owner string, p page) bool {
 		r.discard(c, int(p.size))
 		return true
 	case p.offset == 0:
-		r.expect(f, p)
-		f.problem = errIncomplete
+		r.dropPages(f)
+		f.response = p
 	case p.version == so.version && p.offset == uint64(len(so.data)):
 		so.data = append(so.data, p.data...)
 	default:
 		r.restart(f) // two responses have crossed
 		return true
 	}
+	r.arrived += len(p.data)
+	f.paged, f.refusal = time.Now(), nil
 	whole := f.response
 	valid := p.version > c.version && uint64(len(whole.data)) <= whole.size
 	if valid && p.last {
@@ -208,74 +216,26 @@ func (r *Registry) receivePage(owner string, p page) bool {
 	}
 	if !valid {
 		r.restart(f)
+		f.refusal = errInvalid
 	}
+	r.limitPages()
 	return valid
 }
 
 // restart drops the pages of a fetch. An owner delivers its table once for each
 // id, so the next request has another one.
 func (r *Registry) restart(f *fetch) {
-	r.expect(f, page{})
+	r.dropPages(f)
 	f.id++
 }
 
-// expect sets the first page of a response, and reserves memory for the others.
-func (r *Registry) expect(f *fetch, first page) {
-	r.reserved += int(first.size) - int(f.response.size)
-	f.response = first
-}
-
-// room returns the maximum size of a table that may replace a copy. It may take
-// the place of a larger copy, so that one owner cannot keep all others out.
-func (r *Registry) room(c *replica) int {
-	room := r.options.Bytes - r.bytes + c.bytes
-	if largest := r.largest(); largest != nil {
-		room = max(room, largest.bytes-1)
-	}
-	reserved := r.reserved
-	if c.fetch != nil {
-		reserved -= int(c.fetch.response.size)
-	}
-	return min(room, r.options.Bytes-reserved)
-}
-
-func (r *Registry) largest() (largest *replica) {
-	for _, c := range r.replicas {
-		if largest == nil || c.bytes > largest.bytes {
-			largest = c
-		}
-	}
-	return largest
-}
-
-// evict discards the largest copies until all tables fit.
-func (r *Registry) evict() {
-	for r.bytes > r.options.Bytes {
-		c := r.largest()
-		r.discard(c, c.bytes)
-	}
-}
-
-// discard empties a copy whose table does not fit. Its fetch goes on, and so
-// finds out when the table fits again.
-func (r *Registry) discard(c *replica, size int) {
-	if r.replace(&c.table, 0, nil); c.fetch == nil {
-		r.beginFetch(c)
-	}
-	r.restart(c.fetch)
-	r.report(c, c.fetch, fmt.Errorf("its %d bytes do not fit beside %d others; raise Options.Bytes, which is %d", size, r.bytes+r.reserved, r.options.Bytes))
-}
-
-// report notes why a copy is behind, and logs that once for each fetch.
-func (r *Registry) report(c *replica, f *fetch, problem error) {
-	if f.problem = problem; !f.logged && c.fetch == f {
-		f.logged = true
-		r.node.Logger().Warn("registry: missing the table of a member", "owner", c.owner, "error", problem)
-	}
+func (r *Registry) dropPages(f *fetch) {
+	r.arrived -= len(f.response.data)
+	f.response = page{}
 }
 
 // awaitCopy waits for the present fetch from a member, or from its next process.
-// It returns the problem of that fetch if ctx ends first.
+// It returns why that fetch has not ended if ctx ends first.
 func (r *Registry) awaitCopy(ctx context.Context, name string) error {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
@@ -289,7 +249,7 @@ func (r *Registry) awaitCopy(ctx context.Context, name string) error {
 		ended := await(ctx, f.done)
 		r.mu.RLock()
 		if fetched = c; !ended {
-			return f.problem
+			return r.cause(c, f)
 		}
 		if r.running.Err() != nil {
 			return nil

@@ -44,6 +44,8 @@ const (
 	// A request is repeated after firstRetry, and that time doubles up to
 	// lastRetry.
 	firstRetry, lastRetry = time.Second, 16 * time.Second
+	// stallTime is the time without a page after which a fetch begins again.
+	stallTime = time.Minute
 	// maxNamed is the maximum number of owners that an error names.
 	maxNamed = 16
 )

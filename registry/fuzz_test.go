@@ -49,14 +49,14 @@ func FuzzPayloads(f *testing.F) {
 				t.Errorf("an entry of %q with the key %q", e.Owner, e.Key)
 			}
 		}
-		if s := r.Stats(); s.Entries != want.Entries || s.Bytes != want.Bytes || s.Bytes > 1000 || r.reserved > 1000 {
-			t.Errorf("%+v with %d reserved, want %+v", s, r.reserved, want)
+		if s := r.Stats(); s.Entries != want.Entries || s.Bytes != want.Bytes || s.Bytes > 1000 || r.arrived > 1000 {
+			t.Errorf("%+v with %d in pages, want %+v", s, r.arrived, want)
 		}
-		if c.fetch != nil && len(c.fetch.response.data) > r.reserved {
-			t.Errorf("%d bytes of pages, and %d are reserved", len(c.fetch.response.data), r.reserved)
+		if c.fetch != nil && len(c.fetch.response.data) > r.arrived {
+			t.Errorf("%d bytes of pages, and %d are counted", len(c.fetch.response.data), r.arrived)
 		}
-		if r.endFetch(c); r.held != 0 || r.reserved != 0 {
-			t.Errorf("without a fetch, %d bytes are held and %d reserved", r.held, r.reserved)
+		if r.endFetch(c); r.held != 0 || r.arrived != 0 {
+			t.Errorf("without a fetch, %d bytes are held and %d in pages", r.held, r.arrived)
 		}
 	})
 }

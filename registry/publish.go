@@ -73,7 +73,7 @@ func (r *Registry) publish(edits []edit) {
 func (r *Registry) nextBatch() batch {
 	b, size := batch{first: r.sent, last: r.own.version}, 0
 	for _, key := range slices.Sorted(maps.Keys(r.unsent)) {
-		value, ok := r.own.entries[key]
+		value, ok := r.own.entries.m[key]
 		b.edits = append(b.edits, edit{key, value, !ok})
 		size += b.edits[len(b.edits)-1].size()
 	}
@@ -248,8 +248,8 @@ func nextPageBytes(size int, took time.Duration) int {
 
 // list returns the entries of a table, in any order.
 func (t *table) list() []edit {
-	entries := make([]edit, 0, len(t.entries))
-	for key, value := range t.entries {
+	entries := make([]edit, 0, len(t.entries.m))
+	for key, value := range t.entries.m {
 		entries = append(entries, edit{key: key, value: value})
 	}
 	return entries

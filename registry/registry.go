@@ -7,6 +7,7 @@
 // may use the same key. Every node keeps a copy of each table. A copy is always
 // a state that the table has had, and never goes back to an earlier one. There
 // are no locks or unique keys, and a restarted member begins with an empty table.
+// After [swim.Node.Leave], the copies are no longer kept up to date.
 //
 // Keys have up to 256 bytes and values up to 64 KiB, of any content.
 // docs/registry.md has an example, the traps, and what happens in a partition.
@@ -23,7 +24,6 @@ import (
 	"fmt"
 	"iter"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
@@ -76,7 +76,7 @@ type Registry struct {
 	store
 	publisher
 	replicas         map[string]*replica // by owner
-	held, reserved   int                 // the sums for all fetches
+	held, arrived    int                 // the sums for all fetches
 	fetchTime        time.Duration       // the smoothed duration of a fetch
 	fetches, dropped uint64
 }
@@ -118,6 +118,7 @@ func (r *Registry) SetAll(entries map[string]string) error {
 	for key, value := range entries {
 		edits = append(edits, edit{key: key, value: value})
 	}
+	slices.SortFunc(edits, byKey) // the index is much faster in order
 	return r.write(edits)
 }
 
@@ -127,6 +128,7 @@ func (r *Registry) Delete(keys ...string) {
 	for i, key := range keys {
 		edits[i] = edit{key: key, removed: true}
 	}
+	slices.SortFunc(edits, byKey)
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.publish(edits)
@@ -173,8 +175,8 @@ func (r *Registry) Lookup(key string) iter.Seq[Entry] {
 	return func(yield func(Entry) bool) {
 		entries := found.Get().(*[]Entry)
 		r.mu.RLock()
-		for _, t := range r.holders[key] {
-			*entries = append(*entries, Entry{t.owner, key, t.entries[key]})
+		for _, t := range r.holders.m[key] {
+			*entries = append(*entries, Entry{t.owner, key, t.entries.m[key]})
 		}
 		r.mu.RUnlock()
 		for _, e := range *entries {
@@ -189,13 +191,13 @@ func (r *Registry) Lookup(key string) iter.Seq[Entry] {
 }
 
 // All is [Registry.Lookup] for all keys with a prefix, sorted by key and owner.
-// It examines every key of the registry.
+// Its cost follows the number of results, and the loop delays no other call.
 func (r *Registry) All(prefix string) iter.Seq[Entry] {
 	return func(yield func(Entry) bool) {
 		r.mu.RLock()
-		entries := r.matching(prefix)
+		runs := r.sorted.lend(make([][]Entry, 0, 8), prefix)
 		r.mu.RUnlock()
-		slices.Values(sorted(entries))(yield)
+		each(runs)(yield)
 	}
 }
 
@@ -203,7 +205,8 @@ func (r *Registry) All(prefix string) iter.Seq[Entry] {
 // each owner that is live at that moment. It stops waiting for an owner that
 // fails or leaves. Do not call it from a callback: tables arrive in callbacks.
 //
-// The error wraps that of ctx or of the node, and names the missing owners.
+// The error wraps that of ctx or of the node, and names each missing owner with
+// the cause.
 func (r *Registry) Ready(ctx context.Context) error {
 	if !await(ctx, r.started) {
 		return fmt.Errorf("registry: no node has started; set swim.Config.Delegate to Registry.Delegate: %w", ctx.Err())
@@ -224,10 +227,7 @@ func (r *Registry) Ready(ctx context.Context) error {
 	if len(missing) == 0 {
 		return r.node.Err()
 	}
-	if more := len(missing) - maxNamed; more > 0 {
-		missing = append(missing[:maxNamed], fmt.Sprintf("and of %d more", more))
-	}
-	return fmt.Errorf("registry: missing the tables of %s: %w", strings.Join(missing, ", "), ctx.Err())
+	return fmt.Errorf("registry: %s: %w", missingTables(missing), ctx.Err())
 }
 
 // await reports whether done is closed before ctx ends, or was already.
@@ -260,9 +260,9 @@ func (r *Registry) Stats() Stats {
 // get returns the value of an entry.
 func (r *Registry) get(owner, key string) (value string, ok bool) {
 	if owner == r.own.owner {
-		value, ok = r.own.entries[key]
+		value, ok = r.own.entries.m[key]
 	} else if c := r.replicas[owner]; c != nil {
-		value, ok = c.entries[key]
+		value, ok = c.entries.m[key]
 	}
 	return value, ok
 }

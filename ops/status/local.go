@@ -89,7 +89,7 @@ func (s *Status) checkLocal(ctx context.Context, thorough bool) (facts localFact
 		facts.namesake = n.Namesake(ctx)
 	}
 	checks.Wait()
-	facts.findings = slices.Concat(standingFindings(name, n), snapshot, seeds, state, quiet)
+	facts.findings = slices.Concat(standingFindings(name, n), registryFindings(name, n), snapshot, seeds, state, quiet)
 	for i := range facts.findings {
 		facts.findings[i].Members = []string{name}
 	}
@@ -107,6 +107,17 @@ func standingFindings(name string, n node.Inspector) []Finding {
 	return []Finding{{
 		Kind: "ADMIT", Text: name + " is no member: " + oneLine(err),
 		Next: "give it an address, metadata and a token that the members admit; if they have forgotten it, join it again",
+	}}
+}
+
+func registryFindings(name string, n node.Inspector) []Finding {
+	err := n.RegistryProblem()
+	if err == nil {
+		return nil
+	}
+	return []Finding{{
+		Kind: "REGISTRY", Text: "the registry of " + name + " is " + oneLine(err),
+		Next: "remove that cause; until then, its copies of these tables are absent or outdated",
 	}}
 }
 

@@ -84,7 +84,7 @@ func (s *site) start(id string, change func(*setup)) *agent {
 	if change != nil {
 		change(&c)
 	}
-	queries := query.New(nil)
+	queries := query.New(c.Delegate)
 	c.Transport, c.Delegate = s.listen(&c), queries.Delegate()
 	if c.Sealer == nil {
 		c.Sealer = security.NewSealer(security.NewKeyring(c.key))

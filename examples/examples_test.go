@@ -23,7 +23,8 @@ import (
 var buildFlags = []string{"-ldflags=-s -w"}
 
 // replacements change constants that suit a production host and not a test: a
-// fixed port, or a path in /etc. The test builds copies with these changes.
+// fixed port, a path in /etc, or a load that starves the other examples. The
+// test builds copies with these changes.
 var replacements = map[string][][2]string{
 	"encrypted": {
 		{`const keyFile = "/etc/app/cluster.keys"`, `var keyFile = os.Getenv("KEYS")`},
@@ -31,6 +32,7 @@ var replacements = map[string][][2]string{
 		// The test must not send the signal before the program handles it.
 		{`signal.Notify(hangup, syscall.SIGHUP)`, `signal.Notify(hangup, syscall.SIGHUP); log.Print("ready")`},
 	},
+	"replicas": {{`firstKeys = 200_000`, `firstKeys = 10_000`}},
 	"service": {
 		{`":7946"`, `"127.0.0.1:0"`},
 		{`":8080"`, `os.Getenv("HTTP")`},

@@ -13,12 +13,10 @@ import (
 )
 
 const (
-	// firstKeys is the number of keys before the first step.
-	firstKeys     = 1200
 	writeInterval = 10 * time.Millisecond
 	// settleTimeout is the time within which a step's keys must have two copies.
 	// It is shorter than sweepInterval, so the hand-over has to do that itself.
-	settleTimeout = 40 * time.Second
+	settleTimeout = 2 * time.Minute
 )
 
 // client writes through random nodes, and remembers what they have confirmed.
@@ -30,13 +28,36 @@ type client struct {
 	confirmed map[string]int64 // the latest version of each key
 }
 
+func newEntry(version int64) entry {
+	return entry{Key: fmt.Sprint("key-", version), Value: strconv.FormatInt(version, 10), Version: version}
+}
+
+// fill writes the first keys.
+func (c *client) fill(ctx context.Context) error {
+	for c.version < firstKeys {
+		batch := make([]entry, maxBatch)
+		for i := range batch {
+			c.version++
+			batch[i] = newEntry(c.version)
+			c.confirmed[batch[i].Key] = c.version
+		}
+		if err := settle(ctx, func(ctx context.Context) error {
+			_, err := call[bool](ctx, c.anyNode()+"/import", batch)
+			return err
+		}); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 // write writes a new key, or sometimes an old one. Most keys are written once,
 // so that no later write hides a loss.
 func (c *client) write(ctx context.Context) error {
 	c.mu.Lock()
 	c.version++
-	e := entry{Key: fmt.Sprint("key-", c.version), Value: strconv.FormatInt(c.version, 10), Version: c.version}
-	if c.version > firstKeys && rand.IntN(4) == 0 {
+	e := newEntry(c.version)
+	if rand.IntN(4) == 0 {
 		e.Key = fmt.Sprint("key-", 1+rand.IntN(firstKeys))
 	}
 	c.mu.Unlock()
@@ -61,30 +82,29 @@ func (c *client) load(ctx context.Context) {
 	}
 }
 
-// check waits until exactly two nodes have each write that is confirmed now, or
-// a later one of its key. It also reads some of them.
+// check waits until exactly two nodes, in different zones, have each write that is
+// confirmed now, or a later one of its key. It also reads some of them.
 func (c *client) check(ctx context.Context) (keys int, err error) {
 	c.mu.Lock()
 	confirmed := maps.Clone(c.confirmed)
 	c.mu.Unlock()
-	ctx, cancel := context.WithTimeout(ctx, settleTimeout)
-	defer cancel()
-	var problem error
-	err = retry(ctx, "no end of the hand-over", func() bool {
-		if found := c.problem(ctx, confirmed); ctx.Err() == nil {
-			problem = found
-			return found == nil
+	return len(confirmed), settle(ctx, func(ctx context.Context) error { return c.problem(ctx, confirmed) })
+}
+
+// settle calls try until it succeeds, and returns its last error if it does not.
+func settle(ctx context.Context, try func(context.Context) error) error {
+	deadline := time.Now().Add(settleTimeout)
+	for {
+		err := try(ctx)
+		if err == nil || ctx.Err() != nil || time.Now().After(deadline) {
+			return err
 		}
-		return false
-	})
-	if err != nil {
-		return 0, fmt.Errorf("%w: %w", err, problem)
+		time.Sleep(2 * time.Second) // a check takes much of the processor
 	}
-	return len(confirmed), nil
 }
 
 func (c *client) problem(ctx context.Context, confirmed map[string]int64) error {
-	current := make(map[string]int)
+	zones := make(map[string][]string, len(confirmed))
 	for _, p := range c.cluster.ready() {
 		entries, err := call[[]entry](ctx, p.url+"/entries", true)
 		if err != nil {
@@ -92,14 +112,14 @@ func (c *client) problem(ctx context.Context, confirmed map[string]int64) error 
 		}
 		for _, e := range entries {
 			if e.Version >= confirmed[e.Key] && e.Value == strconv.FormatInt(e.Version, 10) {
-				current[e.Key]++
+				zones[e.Key] = append(zones[e.Key], zoneOf(p.name))
 			}
 		}
 	}
 	reads := 0
 	for key, version := range confirmed {
-		if current[key] != copies {
-			return fmt.Errorf("%d nodes have version %d of %s", current[key], version, key)
+		if in := zones[key]; len(in) != copies || in[0] == in[1] {
+			return fmt.Errorf("version %d of %s is in the zones %v", version, key, in)
 		}
 		if reads++; reads > 20 {
 			continue

@@ -5,6 +5,7 @@ package main
 import (
 	"bufio"
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -89,21 +90,29 @@ func (c *cluster) named(name string) *process {
 	return c.running[slices.IndexFunc(c.running, func(p *process) bool { return p.name == name })]
 }
 
-// stop sends a signal to a node, and waits until its process has ended.
-func (c *cluster) stop(name string, signal syscall.Signal) error {
-	p := c.named(name)
-	if err := p.cmd.Process.Signal(signal); err != nil {
-		return err
+// stop sends a signal to nodes, and waits until their processes have ended.
+func (c *cluster) stop(signal syscall.Signal, names ...string) (err error) {
+	for _, name := range names {
+		if err := c.named(name).cmd.Process.Signal(signal); err != nil {
+			return err
+		}
 	}
+	for _, name := range names {
+		if exit := c.wait(c.named(name)); exit != nil && signal != syscall.SIGKILL {
+			err = errors.Join(err, fmt.Errorf("%s: %w", name, exit))
+		}
+	}
+	return err
+}
+
+// wait waits until a process has ended, and forgets it.
+func (c *cluster) wait(p *process) error {
 	err := p.cmd.Wait()
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	isIt := func(other *process) bool { return other == p }
 	c.running, c.serving = slices.DeleteFunc(c.running, isIt), slices.DeleteFunc(c.serving, isIt)
-	if err != nil && signal != syscall.SIGKILL {
-		return fmt.Errorf("%s: %w", name, err)
-	}
-	return nil
+	return err
 }
 
 // ready returns the nodes that take requests, including a paused one.

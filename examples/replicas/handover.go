@@ -5,7 +5,6 @@ package main
 import (
 	"context"
 	"fmt"
-	"math"
 	"slices"
 	"sync"
 	"time"
@@ -19,7 +18,7 @@ const (
 	retryInterval = 200 * time.Millisecond
 	// sweepInterval is the time between two hand-overs of all entries. They find
 	// copies that were lost in a change which this node has not seen.
-	sweepInterval = time.Minute
+	sweepInterval = 5 * time.Minute
 	// maxBatch is the maximum number of entries in a request, and maxEntryBytes
 	// the maximum size of a key with its value.
 	maxBatch, maxEntryBytes = 500, 4 << 10
@@ -27,33 +26,28 @@ const (
 
 // follow marks the keys of each move as pending. It does so whoever the From of
 // the move is: that member may fail, or may not have received the keys yet.
-func (s *store) follow(ctx context.Context) {
-	changes := s.ring.Changes(ctx)
-	before := s.ring.Snapshot()
-	s.markMoved([]ring.Range{everything}) // for entries accepted before the first snapshot
+func (s *store) follow(before *ring.Snapshot, changes <-chan *ring.Snapshot) {
 	for after := range changes {
-		var moved []ring.Range
-		for move := range ring.Diff(before, after, copies) {
-			moved = append(moved, move.Range)
+		moved := union(ring.Diff(before, after, copies))
+		s.mu.Lock()
+		s.placement = after
+		s.changes++
+		for key := range s.entries {
+			if moved.contain(key) {
+				s.mark(key, s.changes)
+			} else if !s.owns(key) {
+				s.mark(key, unmoved)
+			}
 		}
-		s.markMoved(moved)
+		s.mu.Unlock()
 		before = after
 	}
 }
 
-var everything = ring.Range{First: 0, Last: math.MaxUint64}
-
-// markMoved marks the keys in some ranges as pending, and those that this node
-// does not own.
-func (s *store) markMoved(moved []ring.Range) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
+// markAll makes all keys pending.
+func (s *store) markAll(change int) {
 	for key := range s.entries {
-		hash := ring.Hash(key)
-		if slices.ContainsFunc(moved, func(r ring.Range) bool { return r.First <= hash && hash <= r.Last }) ||
-			!slices.ContainsFunc(s.ring.Snapshot().Owners(key, copies), s.isLocal) {
-			s.pending[key] = true
-		}
+		s.mark(key, change)
 	}
 }
 
@@ -65,7 +59,9 @@ func (s *store) repair(ctx context.Context) {
 		case <-retry:
 			s.handOver(ctx, s.pendingEntries())
 		case <-sweep:
-			s.markMoved([]ring.Range{everything})
+			s.mu.Lock()
+			s.markAll(unmoved)
+			s.mu.Unlock()
 		case <-ctx.Done():
 			return
 		}
@@ -84,25 +80,34 @@ func (s *store) pendingEntries() (entries []entry) {
 // handOver sends entries to their owners, and reports whether all have confirmed
 // them. It drops the confirmed entries that this node does not own.
 func (s *store) handOver(ctx context.Context, entries []entry) bool {
-	snapshot := s.ring.Snapshot()
-	receipts := s.sendToOwners(ctx, snapshot, entries)
+	s.mu.Lock()
+	placement, change := s.placement, s.changes
+	s.mu.Unlock()
+	receipts := s.sendToOwners(ctx, placement, entries)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	all := true
 	for _, e := range entries {
-		owners := snapshot.Owners(e.Key, copies)
-		if len(owners) == 0 || receipts[e.Key] < len(owners) {
+		owners := len(placement.Owners(e.Key, copies))
+		moved, pending := s.pending[e.Key]
+		switch {
+		case owners == 0 || receipts[e.Key] < owners:
 			all = false
-		} else if s.entries[e.Key] == e && s.ring.Snapshot() == snapshot { // otherwise the receipts are outdated
+		case !pending || moved > change: // the receipts are not needed, or outdated
+		case s.entries[e.Key] != e: // it has moved, and a later write is pending
+			s.pending[e.Key] = unmoved
+		default:
 			delete(s.pending, e.Key)
 			// While an owner is in its grace, this copy stands in for it.
-			if len(owners) == copies && !slices.ContainsFunc(owners, s.isLocal) {
+			if !s.lacksOwner(e.Key) && !s.owns(e.Key) {
 				delete(s.entries, e.Key)
 			}
 		}
 	}
 	return all
 }
+
+func (s *store) lacksOwner(key string) bool { return len(s.placement.Owners(key, copies)) < copies }
 
 // sendToOwners returns the number of owners that have each key. It sends to all
 // members at once, so that one which hangs delays no other.
@@ -139,24 +144,42 @@ func (s *store) sendToOwners(ctx context.Context, snapshot *ring.Snapshot, entri
 }
 
 // prepareRestart waits until each entry of this node has all its owners, and they
-// have confirmed it.
+// have confirmed it. New writes do not delay it: their senders see to them.
 func (s *store) prepareRestart(ctx context.Context) error {
+	s.mu.Lock()
+	s.changes++
+	s.markAll(s.changes)
+	s.mu.Unlock()
 	return retry(ctx, "another owner is missing, or lacks keys", func() bool {
-		snapshot, entries := s.ring.Snapshot(), s.all()
-		lacksOwner := func(e entry) bool { return len(snapshot.Owners(e.Key, copies)) < copies }
-		return !slices.ContainsFunc(entries, lacksOwner) && s.handOver(ctx, entries) && s.ring.Snapshot() == snapshot
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		for key := range s.entries {
+			if s.pending[key] != unmoved || s.lacksOwner(key) {
+				return false
+			}
+		}
+		return true
 	})
 }
 
 // retire prepares a departure for good. With a weight of 0 this node owns no
 // keys, so it hands all of them over.
 func (s *store) retire(ctx context.Context) error {
-	if err := s.node.SetMeta(tags.Set(s.node.Local().Meta, "retired", "yes")); err != nil {
+	if err := s.setTag("retired", "yes"); err != nil {
 		return err
 	}
 	return retry(ctx, "the new owners lack keys", func() bool {
-		return s.ring.Snapshot().Share(s.node.Local().Name) == 0 && len(s.all()) == 0
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		return s.placement.Share(s.name) == 0 && len(s.entries) == 0
 	})
+}
+
+// setTag changes one tag. Without the lock, a change of another tag could undo it.
+func (s *store) setTag(key, value string) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.node.SetMeta(tags.Set(s.node.Local().Meta, key, value))
 }
 
 // retry calls done until it returns true.

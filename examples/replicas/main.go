@@ -1,14 +1,14 @@
 //go:build unix
 
-// Replicas is a store in memory that keeps two copies of each key, on the
-// members that package ring chooses. Any node takes any read or write.
+// Replicas is a store in memory that keeps two copies of each key, in the zones
+// and on the members that package ring chooses. Any node takes any read or write.
 //
 // The program starts the nodes as processes, writes all the time, and does to
 // them what happens in production. It exits with 0 only if, after each step, no
-// confirmed write is lost and every key has two copies.
+// confirmed write is lost and every key has two copies in different zones.
 //
-// It takes about 15 seconds. store.go and handover.go are the part to copy,
-// and docs/sharding.md explains them.
+// It takes one or two minutes. store.go, handover.go and ranges.go are the part
+// to copy, and docs/sharding.md explains them.
 package main
 
 import (
@@ -21,6 +21,9 @@ import (
 	"syscall"
 	"time"
 )
+
+// firstKeys is the number of keys before the first step.
+const firstKeys = 200_000
 
 func main() {
 	log.SetFlags(0)
@@ -47,24 +50,24 @@ func run(ctx context.Context) error {
 	defer c.end()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	if err := c.start(ctx, "node-1", "node-2", "node-3"); err != nil {
+	if err := c.start(ctx, "a-1", "b-1", "c-1"); err != nil {
 		return err
 	}
 	client := &client{cluster: c, confirmed: make(map[string]int64)}
-	for range firstKeys {
-		_ = client.write(ctx) // only confirmed writes are checked
+	if err := client.fill(ctx); err != nil {
+		return err
 	}
-	fmt.Print("Three nodes keep two copies of each key. A client writes all the time.\n\n")
+	fmt.Print("Nodes in the zones a, b and c keep two copies of each key. A client writes all the time.\n\n")
 	go client.load(ctx)
 	for _, step := range []struct {
 		name string
 		do   func(ctx context.Context, c *cluster) error
 	}{
-		{"three more nodes join", func(ctx context.Context, c *cluster) error { return c.start(ctx, "node-4", "node-5", "node-6") }},
-		{"all are restarted, one by one", restartAll},
-		{"node-2 is killed, and back in 1 s", kill},
-		{"node-3 is paused for 9 s", pause},
-		{"node-4 leaves for good", func(_ context.Context, c *cluster) error { return c.stop("node-4", syscall.SIGUSR1) }},
+		{"three nodes grow to nine", grow},
+		{"a-1 is restarted, and b-2 paused", disturb},
+		{"all are deployed under new names", deploy},
+		{"zone c is lost", loseZone},
+		{"six nodes shrink to three", shrink},
 	} {
 		if err := step.do(ctx, c); err != nil {
 			return fmt.Errorf("%s: %w", step.name, err)
@@ -73,38 +76,48 @@ func run(ctx context.Context) error {
 		if err != nil {
 			return fmt.Errorf("%s: %w", step.name, err)
 		}
-		fmt.Printf("%-36s all %d keys have two copies\n", step.name, keys)
+		fmt.Printf("%-34s all %d keys are in two zones\n", step.name, keys)
 	}
 	fmt.Println("\nNo confirmed write is lost.")
 	return nil
 }
 
-func restartAll(ctx context.Context, c *cluster) error {
-	for _, p := range c.ready() {
-		if err := c.stop(p.name, syscall.SIGTERM); err != nil {
-			return err
-		}
-		time.Sleep(300 * time.Millisecond)
-		if err := c.start(ctx, p.name); err != nil {
-			return err
-		}
-	}
-	return nil
+func grow(ctx context.Context, c *cluster) error {
+	return c.start(ctx, "a-2", "b-2", "c-2", "a-3", "b-3", "c-3")
 }
 
-func kill(ctx context.Context, c *cluster) error {
-	if err := c.stop("node-2", syscall.SIGKILL); err != nil {
+func disturb(ctx context.Context, c *cluster) error {
+	if err := c.stop(syscall.SIGTERM, "a-1"); err != nil {
 		return err
 	}
-	time.Sleep(time.Second)
-	return c.start(ctx, "node-2")
-}
-
-func pause(_ context.Context, c *cluster) error {
-	p := c.named("node-3").cmd.Process
+	if err := c.start(ctx, "a-1"); err != nil {
+		return err
+	}
+	p := c.named("b-2").cmd.Process
 	if err := p.Signal(syscall.SIGSTOP); err != nil {
 		return err
 	}
 	time.Sleep(9 * time.Second)
 	return p.Signal(syscall.SIGCONT)
 }
+
+// deploy replaces one zone after the other.
+func deploy(ctx context.Context, c *cluster) error {
+	for _, zone := range []string{"a", "b", "c"} {
+		if err := c.start(ctx, zone+"-4", zone+"-5", zone+"-6"); err != nil {
+			return err
+		}
+		if err := c.stop(syscall.SIGUSR1, zone+"-1", zone+"-2", zone+"-3"); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func loseZone(_ context.Context, c *cluster) error {
+	err := c.stop(syscall.SIGKILL, "c-4", "c-5", "c-6")
+	time.Sleep(options.Grace) // no key moves before its end
+	return err
+}
+
+func shrink(_ context.Context, c *cluster) error { return c.stop(syscall.SIGUSR1, "a-5", "a-6", "b-6") }

@@ -9,10 +9,13 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math/rand/v2"
 	"net"
 	"net/http"
 	"os"
 	"os/signal"
+	"strconv"
+	"strings"
 	"syscall"
 	"time"
 
@@ -22,9 +25,10 @@ import (
 
 const (
 	// requestTimeout is the time that a node or the client waits for a response.
-	requestTimeout = 2 * time.Second
+	requestTimeout = 5 * time.Second
 	// stopTimeout is longer than a grace, which a node may have to wait for.
-	stopTimeout = time.Minute
+	stopTimeout  = 2 * time.Minute
+	loadInterval = 300 * time.Millisecond
 	// maxRequestBytes has room for a batch, of which JSON may escape each byte.
 	maxRequestBytes = 7 * maxBatch * maxEntryBytes
 )
@@ -41,7 +45,7 @@ func runNode(name string, seeds []string) error {
 	url := "http://" + listener.Addr().String()
 	node, err := swim.Start(swim.Config{
 		Name: name, Bind: "127.0.0.1:0", Seeds: seeds, MinMembers: 3,
-		Meta: tags.Encode(map[string]string{"url": url}),
+		Meta: tags.Encode(map[string]string{"url": url, "zone": zoneOf(name)}),
 	})
 	if err != nil {
 		return err
@@ -54,6 +58,7 @@ func runNode(name string, seeds []string) error {
 	s := newStore(context.Background(), node, func(ctx context.Context, to swim.Member, entries []entry) ([]string, error) {
 		return call[[]string](ctx, tags.Get(to.Meta, "url")+"/accept", entries)
 	})
+	go announceLoad(s)
 	go http.Serve(listener, routes(s))
 	if err := node.Ready(context.Background()); err != nil {
 		return err
@@ -72,31 +77,27 @@ func runNode(name string, seeds []string) error {
 func routes(s *store) http.Handler {
 	mux := http.NewServeMux()
 	handle(mux, "/write", func(ctx context.Context, e entry) (bool, error) { return true, s.write(ctx, e) })
-	handle(mux, "/read", func(ctx context.Context, key string) (entry, error) { return read(ctx, s, key) })
+	handle(mux, "/import", func(ctx context.Context, entries []entry) (bool, error) { return true, s.write(ctx, entries...) })
+	handle(mux, "/read", func(ctx context.Context, key string) (entry, error) {
+		return s.read(key, func(m swim.Member) (entry, error) { return call[entry](ctx, tags.Get(m.Meta, "url")+"/copy", key) })
+	})
 	handle(mux, "/accept", func(_ context.Context, entries []entry) ([]string, error) { return s.accept(entries), nil })
 	handle(mux, "/copy", func(_ context.Context, key string) (entry, error) { return s.get(key), nil })
 	handle(mux, "/entries", func(context.Context, bool) ([]entry, error) { return s.all(), nil })
 	return mux
 }
 
-// read returns the newest copy of a key, or the zero entry. An owner that has
-// just joined or returned may lack it, so read asks all owners and the next
-// member, which had the key before.
-func read(ctx context.Context, s *store, key string) (entry, error) {
-	newest, asked := entry{}, 0
-	for m := range s.ring.Snapshot().Preference(key) {
-		e, err := call[entry](ctx, tags.Get(m.Meta, "url")+"/copy", key)
-		if err != nil {
-			return entry{}, err
-		}
-		if e.newer(newest) {
-			newest = e
-		}
-		if asked++; asked > copies {
-			break
-		}
+// announceLoad keeps changing the metadata, as many services do.
+func announceLoad(s *store) {
+	for s.setTag("load", strconv.Itoa(rand.IntN(1000))) == nil {
+		time.Sleep(loadInterval)
 	}
-	return newest, nil
+}
+
+// zoneOf returns the zone of a node, with which its name begins.
+func zoneOf(name string) string {
+	zone, _, _ := strings.Cut(name, "-")
+	return zone
 }
 
 // handle serves a function whose argument and result are JSON.

@@ -10,6 +10,7 @@ import (
 	"math/rand/v2"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -23,7 +24,8 @@ type stores struct {
 	*swimtest.Cluster
 	t      *testing.T
 	random *rand.Rand
-	live   []int // indexes of Nodes
+	live   []int        // indexes of Nodes
+	delay  atomic.Int64 // of responses
 
 	mu        sync.Mutex
 	all       []*store // like Nodes
@@ -38,14 +40,21 @@ func (c *stores) start(name string) {
 		if cfg.Logger = slog.New(slog.DiscardHandler); name != "" {
 			cfg.Name = name
 		}
+		cfg.Meta = fmt.Sprint("zone=", cfg.Name[len(cfg.Name)-1]%3)
 	})
 	ctx, stop := context.WithCancel(c.t.Context())
+	wait := func(d time.Duration) {
+		select {
+		case <-time.After(d):
+		case <-ctx.Done():
+		}
+	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.live, c.stops = append(c.live, i), append(c.stops, stop)
 	c.all = append(c.all, newStore(ctx, c.Nodes[i], func(_ context.Context, to swim.Member, entries []entry) ([]string, error) {
-		time.Sleep(5 * time.Millisecond)
-		defer time.Sleep(5 * time.Millisecond)
+		wait(5 * time.Millisecond)
+		defer wait(5*time.Millisecond + time.Duration(c.delay.Load()))
 		c.mu.Lock()
 		defer c.mu.Unlock()
 		for _, j := range c.live {
@@ -85,7 +94,7 @@ func (c *stores) write(d time.Duration) {
 func (c *stores) fault() string {
 	i := c.live[c.random.IntN(len(c.live))]
 	name, lasts := c.Nodes[i].Local().Name, time.Duration(c.random.Int64N(int64(2*options.Grace)))
-	switch c.random.IntN(6) {
+	switch c.random.IntN(7) {
 	case 0:
 		for range 2 {
 			c.start("")
@@ -124,6 +133,15 @@ func (c *stores) fault() string {
 			c.start(name)
 		}
 		return "a rolling restart"
+	case 5:
+		for range 3 {
+			c.start("")
+			c.write(lasts / 10)
+			c.kill(len(c.Nodes) - 1)
+			c.write(2 * time.Second)
+		}
+		c.write(options.Grace)
+		return "a crash loop under new names"
 	}
 	c.start("")
 	c.stop(i, c.all[i].retire)
@@ -192,6 +210,101 @@ func TestRestartWaitsForTheOtherOwner(t *testing.T) {
 		c.start("node-1")
 		if err := prepare(); err != nil || c.misplaced() != "" {
 			t.Errorf("after the return of the other owner: %v; %s", err, c.misplaced())
+		}
+	})
+}
+
+// filled returns four stores with 2,000 keys.
+func filled(t *testing.T) *stores {
+	c := &stores{Cluster: swimtest.NewCluster(t, 0, nil), t: t}
+	for range 4 {
+		c.start("")
+	}
+	time.Sleep(15 * time.Second)
+	for i := range 2000 {
+		c.confirmed = append(c.confirmed, entry{Key: fmt.Sprint("key-", i), Version: 1})
+	}
+	for _, s := range c.all {
+		s.accept(c.confirmed)
+	}
+	time.Sleep(time.Second)
+	return c
+}
+
+// Each request takes longer than the time between two snapshots.
+func TestHandOverEndsWhileMetadataChanges(t *testing.T) {
+	for _, prepare := range []func(*store, context.Context) error{(*store).prepareRestart, (*store).retire} {
+		testenv.Virtual(t, func(t *testing.T) {
+			t.Cleanup(func() { time.Sleep(time.Second) }) // for the goroutine below
+			c := filled(t)
+			c.delay.Store(int64(time.Second))
+			other := c.Nodes[0]
+			go func() {
+				for i := 0; other.SetMeta(fmt.Sprint("zone=0&load=", i)) == nil; i++ {
+					time.Sleep(300 * time.Millisecond)
+				}
+			}()
+			c.stop(3, func(ctx context.Context) error { return prepare(c.all[3], ctx) })
+			time.Sleep(2 * options.Grace)
+			if problem := c.misplaced(); problem != "" {
+				t.Error(problem)
+			}
+		})
+	}
+}
+
+func TestReceiptFallsOnlyIfItsKeyMoves(t *testing.T) {
+	testenv.Virtual(t, func(t *testing.T) {
+		c := filled(t)
+		s := c.all[0]
+		before := s.ring.Snapshot()
+		c.delay.Store(int64(10 * time.Second))
+		s.mu.Lock()
+		s.markAll(unmoved)
+		s.mu.Unlock()
+		time.Sleep(time.Second)
+		c.start("")
+		time.Sleep(10 * time.Second) // the receipts are there, and the next requests on their way
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		for key := range s.entries {
+			_, pending := s.pending[key]
+			if moved := !slices.Equal(before.Owners(key, copies), s.placement.Owners(key, copies)); pending != moved {
+				t.Fatalf("%s has moved: %v, and is pending: %v", key, moved, pending)
+			}
+		}
+	})
+}
+
+func TestReadNeverMissesAConfirmedKey(t *testing.T) {
+	testenv.Virtual(t, func(t *testing.T) {
+		c := filled(t)
+		readAll := func() (failed int) {
+			for _, want := range c.confirmed {
+				got, err := c.all[0].read(want.Key, func(m swim.Member) (entry, error) {
+					return c.all[slices.IndexFunc(c.all, func(s *store) bool { return s.isLocal(m) })].get(want.Key), nil
+				})
+				if err != nil {
+					failed++
+				} else if got != want {
+					t.Fatalf("%s is read as %+v", want.Key, got)
+				}
+			}
+			return failed
+		}
+		for range 4 {
+			c.start("")
+		}
+		time.Sleep(100 * time.Millisecond)
+		if failed := readAll(); failed > 0 {
+			t.Errorf("%d reads fail during a hand-over", failed)
+		}
+		time.Sleep(5 * time.Second)
+		c.Pause(1)
+		c.Pause(2)
+		time.Sleep(12 * time.Second)
+		if readAll() == 0 {
+			t.Error("no read fails while two members are in their grace")
 		}
 	})
 }

@@ -52,6 +52,7 @@ type Update struct {
 	// From is the name of the member behind the claim. For a Suspect or Failed
 	// member, that is the accuser, or the member that has dismissed it. For an
 	// Alive member that others have suspected, it is a member that reaches it.
+	// "swim/write-off" is no member: see docs/protocol.md.
 	From string
 	// Age is the number of seconds since a Failed or Left member has gone.
 	Age uint32
@@ -73,8 +74,7 @@ const (
 	// Ended: its host has closed the connections of the process.
 	Ended
 	// Dismissed is no finding. It marks the update of a Failed member that
-	// the user of the member From has dismissed. Without From, it only says that
-	// a Failed or Left member is not expected back.
+	// the user of the member From has dismissed.
 	Dismissed
 )
 

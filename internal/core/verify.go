@@ -68,7 +68,10 @@ func (m *Machine) suspectDeparture(ref wire.Ref, u *wire.Update, spread bool) {
 }
 
 func isForceLeave(u *wire.Update) bool {
-	return u.Cause == wire.Dismissed && (u.State == wire.Failed || u.State == wire.Left && u.From == "")
+	if u.From == protocol.WriteOff {
+		return u.State == wire.Failed || u.State == wire.Left
+	}
+	return u.State == wire.Failed && u.Cause == wire.Dismissed && u.From != ""
 }
 
 // applyForceLeave applies the force-leave of another node, and the failure or
@@ -78,20 +81,22 @@ func (m *Machine) applyForceLeave(u *wire.Update, fromList, spread bool) {
 		m.env.Stats.ClaimsInvalid++
 		return
 	}
-	if u.State == wire.Left {
-		m.applyUpdate(u, fromList, spread)
+	plain := *u
+	if u.From == protocol.WriteOff {
+		plain.From = ""
 	} else {
-		failure := *u
-		if u.From != "" { // after a write-off, users would see this cause
-			failure.Cause = wire.Silent
-		}
+		plain.Cause = wire.Silent
+	}
+	by := plain.From
+	if u.State == wire.Failed {
 		// The suspicion does not wait for a probe, since the force-leave is kept with it.
 		if _, live := m.table.FindPeer(u.Name); live && (fromList || !m.suspicions.HadTimeToRefute(u)) {
-			failure.State, failure.From = wire.Suspect, ""
+			plain.State, plain.From = wire.Suspect, ""
 		}
-		m.applyUpdate(&failure, false, spread)
+		fromList = false
 	}
+	m.applyUpdate(&plain, fromList, spread)
 	if ref, ok := m.table.Find(u.Name); ok && ref != wire.Self {
-		m.view.ForceLeave(ref, u.From, &u.Member, spread)
+		m.view.ForceLeave(ref, by, &u.Member, spread)
 	}
 }

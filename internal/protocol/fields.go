@@ -149,3 +149,7 @@ var RollCall = []byte{2}
 func IsRollCall(msg *wire.Message) bool {
 	return msg.Kind == Ping && bytes.Equal(msg.Payload, RollCall)
 }
+
+// WriteOff, as the From of an update about a failed or departed member, says that
+// the member is not expected back. It is no Cause, since nodes still need that.
+const WriteOff = "swim/write-off"

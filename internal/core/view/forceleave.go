@@ -83,26 +83,37 @@ func (v *View) WrittenOff() map[string]bool {
 	return names
 }
 
-// ForcedBy returns the author of the force-leave that other nodes are told of, or
-// false if there is none. They are not told while the failure is only a local
-// state; see partition/isolation.go. A row that has left has only a write-off.
-func (v *View) ForcedBy(ref wire.Ref) (by string, ok bool) {
+// ForcedBy returns the member that has forced a failed member to leave,
+// protocol.WriteOff, or "". Other nodes are not told while the failure is only a
+// local state; see partition/isolation.go.
+func (v *View) ForcedBy(ref wire.Ref) string {
 	state := v.table.Row(ref).State()
 	if protocol.Live(state) {
-		return "", false
+		return ""
 	}
 	d, noted := v.forceLeaves[ref]
-	if state == wire.Left {
-		return "", noted
+	if noted && (d.by == "" || state == wire.Left) {
+		return protocol.WriteOff
 	}
-	return d.by, noted
+	return d.by
+}
+
+// MarkForceLeave adds the force-leave of a row to its update, if it has one.
+func (v *View) MarkForceLeave(ref wire.Ref, u *wire.Update) {
+	switch by := v.ForcedBy(ref); by {
+	case "":
+	case protocol.WriteOff:
+		u.From = by
+	default:
+		u.From, u.Cause = by, wire.Dismissed
+	}
 }
 
 // SpreadForceLeave gossips the force-leave of a row, if it has one.
 func (v *View) SpreadForceLeave(ref wire.Ref) {
-	if by, ok := v.ForcedBy(ref); ok {
+	if v.ForcedBy(ref) != "" {
 		u := v.table.Update(ref, v.Now())
-		u.From, u.Cause = by, wire.Dismissed
+		v.MarkForceLeave(ref, &u)
 		v.gossip.Replace(u)
 		v.gossip.Hurry()
 	}
@@ -114,11 +125,12 @@ func (v *View) SpreadForceLeave(ref wire.Ref) {
 func (v *View) ForceLeaveDigest() (sum uint64) {
 	for ref, d := range v.forceLeaves {
 		id := member.Mix(member.Hash(v.table.Name(ref), 0) + member.Mix(d.epoch) + uint64(d.incarnation))
-		switch by, ok := v.ForcedBy(ref); {
-		case by != "":
-			sum += id
-		case ok:
+		switch v.ForcedBy(ref) {
+		case "":
+		case protocol.WriteOff:
 			sum += member.Mix(id)
+		default:
+			sum += id
 		}
 	}
 	return sum

@@ -194,8 +194,7 @@ func TestWriteOffSpreadsUnseen(t *testing.T) {
 		b := coretest.New(t)
 		b.Meet("a")
 		b.Gossip("a", coretest.Update("x", 0, state, ""))
-		u := dismissal("x", 0, "")
-		u.State = state
+		u := coretest.Update("x", 0, state, protocol.WriteOff)
 		b.Gossip("a", u)
 		if len(b.Events) > 0 || !b.M.WrittenOff()["x"] {
 			t.Errorf("%v: written off are %v, with the events %+v", state, b.M.WrittenOff(), b.Events)
@@ -213,5 +212,24 @@ func TestWriteOffSpreadsUnseen(t *testing.T) {
 		if b.M.WrittenOff()["x"] {
 			t.Errorf("%v: it is written off after its return", state)
 		}
+	}
+}
+
+// Without the cause, a node that joins later would count the dead members as
+// the other side of a partition.
+func TestWriteOffKeepsTheCause(t *testing.T) {
+	b := coretest.New(t, func(cfg *core.Config) { cfg.SyncInterval = time.Second })
+	b.Meet("a", "x")
+	b.M.Ended(0, "x", 1)
+	b.M.WriteOff(0, "x", 1)
+	told := coretest.About("x", coretest.Plain(b.Until(100*time.Millisecond)))[0]
+	if *protocol.Dismissals(b.Next(protocol.Compare).Packet.Msg) == 0 {
+		t.Error("a comparison would not find the write-off")
+	}
+	late := coretest.New(t)
+	late.Meet("a")
+	late.Gossip("a", told)
+	if e := late.Events[0]; e.Reason != protocol.ProcessEnded || e.By != "" || !late.M.WrittenOff()["x"] {
+		t.Errorf("%+v causes %+v", told, e)
 	}
 }

@@ -37,7 +37,7 @@ type places struct {
 }
 
 func newPlaces(n *swim.Node, o *Options) *places {
-	return &places{node: n, options: o, turnover: turnover{options: o, stays: make(map[string]*stay)}}
+	return &places{node: n, options: o, turnover: newTurnover(o, n.Local().Epoch, n.Timing().ProbeInterval)}
 }
 
 // note records the events around an absence of this node.
@@ -81,7 +81,7 @@ func (p *places) read() []swim.Member {
 	if !whole && !node.Of(p.node).Joining() {
 		return p.read() // the join has ended meanwhile, perhaps without a further event
 	}
-	p.turnover.note(members, p.node.Local().Epoch, time.Now())
+	p.turnover.note(members, time.Now())
 	p.turnover.informed = p.turnover.informed || whole && len(members) > 1
 	kept, wait := p.graces(gone)
 	p.due = time.After(wait)
@@ -144,14 +144,14 @@ const maxWriteOffs = 3
 // writeOff ends the grace of a member on all nodes. It returns the time after
 // which to call it again.
 func (p *places) writeOff(peer swim.Peer) (wait time.Duration) {
-	s, pause := p.turnover.stays[peer.Name], p.node.Timing().ProbeInterval/2
+	s, pause := p.turnover.stays[peer.Name], p.turnover.period/2
 	if s.writeOffs == maxWriteOffs {
 		return reviewInterval
 	}
 	last := s.writtenAt
 	if s.writeOffs == 0 && peer.State == swim.Failed {
 		// A fresh failure has to spread first: the write-off would replace its
-		// update, and lacks the cause and the accuser.
+		// update, and lacks the accuser.
 		last = peer.Since
 	}
 	if since := time.Since(last); 0 <= since && since < pause {

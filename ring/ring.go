@@ -105,8 +105,9 @@ type link struct {
 }
 
 // Follow returns a ring with the present members of node. The ring follows
-// their changes until ctx ends, or the node leaves or stops. So hand keys over
-// before [swim.Node.Leave], by announcing a weight of 0.
+// their changes until ctx ends or the node stops. A node that has left learns of
+// no more changes, so hand keys over before [swim.Node.Leave], by announcing a
+// weight of 0.
 func Follow(ctx context.Context, node *swim.Node, options Options) *Ring {
 	r := newRing(node.Local().Name, options)
 	events := node.Events(ctx) // before the members are read, so that no change is missed between the two

@@ -2,7 +2,9 @@ package ring
 
 import (
 	"fmt"
+	"maps"
 	"slices"
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -164,20 +166,83 @@ func TestEachNewNameEndsOneGrace(t *testing.T) {
 	})
 }
 
-func TestJoinEndsNoGraceInAnotherZone(t *testing.T) {
-	members := []swim.Member{{Name: "a1", Meta: "a/w"}, {Name: "a2", Meta: "a/w"}}
-	options := zoned
-	options.Grace = grace
-	turnover, now := newPlaces(nil, &options).turnover, time.Now()
-	turnover.note(members, 0, now)
-	turnover.informed = true
-	members[0].State, members[1].State = swim.Failed, swim.Failed
-	for _, zone := range []string{"b", "a"} {
-		members = append(members, swim.Member{Name: zone + "3", Meta: zone + "/w"})
-		turnover.note(members, 0, now)
-		turnover.pair([]swim.Peer{{Member: members[0]}, {Member: members[1]}}, nil, now)
-		if turnover.ended("a1") != (zone == "a") || turnover.ended("a2") {
-			t.Errorf("after a join in zone %s, the graces have ended: %v, %v", zone, turnover.ended("a1"), turnover.ended("a2"))
+// A story begins with a1 a2 a3 aweb1 b1 b2 c1, which were started in that order an
+// hour ago. The first letter of a name is its zone.
+func TestWhoIsReplaced(t *testing.T) {
+	for story, want := range map[string]string{
+		"fail:a1 join:a9":                             "",
+		"fail:a1 join:a9 leave:a2":                    "a1",
+		"fail:a1 fail:a2 join:a9":                     "a2",
+		"fail:a1 fail:a2 told:a1 join:a9":             "a1",
+		"fail:a1 fail:a2 join:a9 back:a2":             "",
+		"fail:a1 fail:a2 fail:a3 join:a9 back:a3":     "a2",
+		"fail:a1 fail:a2 fail:a3 join:a3":             "",
+		"fail:a1 fail:a2 weightless:a9":               "",
+		"fail:a1 fail:a2 old:a9":                      "",
+		"fail:a1 fail:a2 join:b9":                     "",
+		"fail:a1 leave:b1 join:a9":                    "a1",
+		"fail:a1 leave:b1 join:c9":                    "",
+		"fail:a1 fail:b1 fail:c1 join:d9":             "c1",
+		"fail:a1 fail:b1 fail:c1 join:b9":             "b1",
+		"join:a1 leave:a1 leave:aweb1 join:aweb2":     "aweb1",
+		"join:a9 50s leave:a1 leave:a2":               "a2",
+		"join:a9 70s leave:a1 leave:a2":               "",
+		"join:a9 fail:a1 fail:a2":                     "a2",
+		"join:a9 2s fail:a1 fail:a2":                  "",
+		"join:a9 2s suspect:a1 9s fail:a1 fail:a2":    "a1",
+		"join:a9 9s suspect:a1 fail:a1 fail:a2":       "",
+		"fail:a1 join:a9 fail:a9":                     "a9",
+		"join:a8 fail:a8 2s leave:b1 join:b9 fail:b9": "a8 b9",
+		"fail:a1 fail:a2 join:a8 join:a9 5s fail:a8":  "a1 a2",
+
+		"join:at1 fail:at1 join:at2 fail:at2 join:at3 2s leave:a1 join:at4": "at1 at2",
+	} {
+		if got := replacedIn(story); got != want {
+			t.Errorf("%s: the graces of %q end, want %q", story, got, want)
 		}
 	}
+}
+
+func replacedIn(story string) string {
+	options, now := zoned, time.Unix(1e9, 0)
+	options.Grace = grace
+	members, told := make(map[string]swim.Member), make(map[string]bool)
+	start := func(name, weight string, ago time.Duration) {
+		now = now.Add(time.Millisecond)
+		members[name] = swim.Member{Name: name, Meta: name[:1] + "/" + weight, State: swim.Alive, Epoch: uint64(now.Add(-ago).UnixNano())}
+	}
+	for name := range strings.FieldsSeq("a1 a2 a3 aweb1 b1 b2 c1") {
+		start(name, "w", time.Hour)
+	}
+	turnover := newTurnover(&options, members["a1"].Epoch, time.Second)
+	for step := range strings.FieldsSeq("0s " + story) {
+		switch verb, name, _ := strings.Cut(step, ":"); verb {
+		case "join":
+			start(name, "w", 0)
+		case "weightless":
+			start(name, "", 0)
+		case "old":
+			start(name, "w", 2*grace)
+		case "told":
+			told[name] = true
+		case "back", "suspect", "fail", "leave":
+			m := members[name]
+			m.State = map[string]swim.State{"back": swim.Alive, "suspect": swim.Suspect, "fail": swim.Failed, "leave": swim.Left}[verb]
+			members[name] = m
+		default:
+			d, _ := time.ParseDuration(step)
+			now = now.Add(d)
+		}
+		var away []swim.Peer
+		for _, m := range members {
+			if isGone(m) {
+				away = append(away, swim.Peer{Member: m})
+			}
+		}
+		turnover.note(slices.Collect(maps.Values(members)), now)
+		turnover.informed = true
+		turnover.pair(away, told, now)
+	}
+	ended := slices.DeleteFunc(slices.Sorted(maps.Keys(members)), func(name string) bool { return !turnover.ended(name) })
+	return strings.Join(ended, " ")
 }

@@ -11,7 +11,7 @@ import (
 )
 
 // Ready, the log and the doctor say why a copy is behind. The cause is derived
-// from the present state of its fetch, so it cannot be outdated.
+// from the present state of its fetch.
 
 // lateAfter is the duration of a fetch after which the log and the doctor
 // report it.
@@ -29,10 +29,10 @@ var (
 func (r *Registry) cause(c *replica, f *fetch) error {
 	delay := node.Of(r.node).CallbackDelay()
 	switch {
-	case f.refusal != nil:
+	case f.refusal != nil && delay < lastRetry: // otherwise a later response may wait
 		return f.refusal
 	case delay > min(time.Since(f.began)/2, firstRetry):
-		return fmt.Errorf("tables arrive in callbacks, which this node's delegate has delayed for %v", delay.Round(time.Millisecond))
+		return delayed(delay)
 	case f.asked.IsZero():
 		return errQueued
 	case !f.paged.IsZero():
@@ -43,6 +43,10 @@ func (r *Registry) cause(c *replica, f *fetch) error {
 		return errUnserved
 	}
 	return errNoResponse
+}
+
+func delayed(delay time.Duration) error {
+	return fmt.Errorf("tables arrive in callbacks, which this node's delegate has delayed for %v", delay.Round(time.Millisecond))
 }
 
 // report logs why a copy is behind, once for each fetch.
@@ -57,6 +61,9 @@ func (r *Registry) report(c *replica, f *fetch) {
 func (r *Registry) lateCopies() error {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
+	if delay := node.Of(r.node).CallbackDelay(); delay >= lateAfter && len(r.replicas) > 0 {
+		return fmt.Errorf("not updating any copy: %w", delayed(delay))
+	}
 	var late []string
 	for _, c := range r.replicas {
 		if f := c.fetch; f != nil && (f.refusal != nil || time.Since(f.began) >= lateAfter) {

@@ -38,7 +38,7 @@ func TestUnfinishedTableKeepsNoOtherOut(t *testing.T) {
 				c.configure(nil)(i, cfg)
 				c.fill(i, 80, 1000, "a")
 			})
-			c.wantCopy(time.Second/2, 2, 0)
+			c.wantCopy(2*time.Second, 2, 0)
 			c.r[0].mu.Lock()
 			defer c.r[0].mu.Unlock()
 			if c.r[0].arrived > 0 {
@@ -46,6 +46,19 @@ func TestUnfinishedTableKeepsNoOtherOut(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestStalledTableGivesWayToALargerOne(t *testing.T) {
+	testenv.Virtual(t, func(t *testing.T) {
+		c := newCluster(t, 1, func(_ int, _ *swim.Config, o *Options) { o.Bytes = 100_000 })
+		c.fakeOwner(func(q request) page { return page{id: q.id, version: 1, size: 91_000, data: make([]byte, 90_000)} })
+		time.Sleep(time.Second)
+		c.Start(func(i int, cfg *swim.Config) {
+			c.configure(nil)(i, cfg)
+			c.fill(i, 90, 1000, "a")
+		})
+		c.wantCopy(20*time.Second, 2, 0)
+	})
 }
 
 func TestStalledFetchBeginsAgain(t *testing.T) {

@@ -15,7 +15,7 @@ type Change struct {
 
 // Changes returns a channel with the present entries whose keys have a prefix,
 // followed by their changes, those of this node included. The channel is closed
-// when ctx ends or the node leaves or stops. Cancel ctx when you stop reading.
+// when ctx ends or the node stops. Cancel ctx when you stop reading.
 //
 // A slow reader delays nothing. Behind the change that the channel offers next,
 // the changes of an entry are merged, and those that were undone are dropped.

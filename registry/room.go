@@ -1,6 +1,10 @@
 package registry
 
-import "fmt"
+import (
+	"fmt"
+	"math"
+	"time"
+)
 
 // Options.Bytes limits all tables together, and again the pages of all tables
 // that are still arriving. A size that an owner only announces takes no room.
@@ -49,17 +53,23 @@ func (r *Registry) refuse(c *replica, size int) {
 	r.report(c, c.fetch)
 }
 
-// limitPages drops unfinished tables until their pages fit Options.Bytes. The
-// largest table goes first, however much of it has arrived, so that the smallest
-// always gets through. Tables that fit together never get here.
+// limitPages drops unfinished tables until their pages fit Options.Bytes. A table
+// whose pages have stopped goes first. Then the largest goes, however much of it
+// has arrived, so that the smallest always gets through.
 func (r *Registry) limitPages() {
+	rank := func(f *fetch) uint64 {
+		if len(f.response.data) > 0 && time.Since(f.paged) > 2*pageTime {
+			return math.MaxUint64
+		}
+		return f.response.size
+	}
 	for r.arrived > r.options.Bytes {
-		var largest *replica
+		var first *replica
 		for _, c := range r.replicas {
-			if c.fetch != nil && (largest == nil || c.fetch.response.size > largest.fetch.response.size) {
-				largest = c
+			if c.fetch != nil && (first == nil || rank(c.fetch) > rank(first.fetch)) {
+				first = c
 			}
 		}
-		r.refuse(largest, int(largest.fetch.response.size))
+		r.refuse(first, int(first.fetch.response.size))
 	}
 }

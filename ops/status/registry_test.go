@@ -5,13 +5,15 @@ import (
 	"testing"
 	"time"
 
+	"github.com/swim-go/swim"
 	"github.com/swim-go/swim/registry"
 )
 
 func TestDoctorReportsCopiesThatStayBehind(t *testing.T) {
 	withSite(t, "UDP", 0, func(s *site) {
+		blocking := swim.DelegateFuncs{Message: func(swim.Member, []byte) { <-s.Context().Done() }}
 		start := func(id string, bytes int) *registry.Registry {
-			r := registry.New(nil, registry.Options{Bytes: bytes})
+			r := registry.New(blocking, registry.Options{Bytes: bytes})
 			s.start(id, func(c *setup) { c.Delegate = r.Delegate() })
 			return r
 		}
@@ -31,5 +33,7 @@ func TestDoctorReportsCopiesThatStayBehind(t *testing.T) {
 		want("")
 		s.start("c", nil)
 		want("the registry of a is missing the tables of c (no response")
+		s.check(s.agents["b"].Send(s.Context(), "a", []byte("block")))
+		want("the registry of a is not updating any copy")
 	})
 }

@@ -93,8 +93,9 @@ func (s *store) handOver(ctx context.Context, entries []entry) bool {
 		switch {
 		case owners == 0 || receipts[e.Key] < owners:
 			all = false
-		case !pending || moved > change: // the receipts are not needed, or outdated
-		case s.entries[e.Key] != e: // it has moved, and a later write is pending
+		case !pending: // another call was faster
+		case moved > change: // the owners have changed since, so the key stays pending
+		case s.entries[e.Key] != e: // the move is done, but a later write is pending
 			s.pending[e.Key] = unmoved
 		default:
 			delete(s.pending, e.Key)
@@ -154,7 +155,7 @@ func (s *store) prepareRestart(ctx context.Context) error {
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		for key := range s.entries {
-			if s.pending[key] != unmoved || s.lacksOwner(key) {
+			if s.pending[key] != unmoved || s.owns(key) && s.lacksOwner(key) {
 				return false
 			}
 		}

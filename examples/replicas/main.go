@@ -7,8 +7,8 @@
 // them what happens in production. It exits with 0 only if, after each step, no
 // confirmed write is lost and every key has two copies in different zones.
 //
-// It takes one or two minutes. store.go, handover.go and ranges.go are the part
-// to copy, and docs/sharding.md explains them.
+// It takes 100 seconds on two idle cores. store.go, handover.go and ranges.go are
+// the part to copy, and docs/sharding.md explains them.
 package main
 
 import (

@@ -64,7 +64,8 @@ type store struct {
 	pending map[string]int
 }
 
-// unmoved marks a key that is pending although its owners are the same.
+// unmoved marks a key that is pending although its owners are the same. It is 0,
+// so that a key which is not pending has not moved either.
 const unmoved = 0
 
 func newStore(ctx context.Context, node *swim.Node, send func(context.Context, swim.Member, []entry) ([]string, error)) *store {
@@ -125,10 +126,13 @@ func (s *store) read(key string, fetch func(swim.Member) (entry, error)) (newest
 			}
 		}
 		if newest != (entry{}) {
-			break
+			return newest, nil
 		}
 	}
-	return newest, nil
+	if len(owners) < copies {
+		return entry{}, errors.New("an owner that is away may have the key; try again")
+	}
+	return entry{}, nil
 }
 
 // accept stores entries from another node, and returns the keys of those that

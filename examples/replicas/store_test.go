@@ -276,6 +276,42 @@ func TestReceiptFallsOnlyIfItsKeyMoves(t *testing.T) {
 	})
 }
 
+// A node that does not own a key gets a second write while it hands the first over.
+func TestReceiptsDoNotCoverALaterWrite(t *testing.T) {
+	testenv.Virtual(t, func(t *testing.T) {
+		c := filled(t)
+		s := c.all[0]
+		e := &c.confirmed[slices.IndexFunc(c.confirmed, func(e entry) bool { return s.get(e.Key) != e })]
+		c.delay.Store(int64(time.Second))
+		for range 2 {
+			e.Version++
+			s.mu.Lock()
+			s.keep(*e)
+			s.mu.Unlock()
+			time.Sleep(500 * time.Millisecond)
+		}
+		time.Sleep(5 * time.Second)
+		if problem := c.misplaced(); problem != "" {
+			t.Error(problem)
+		}
+	})
+}
+
+// The second node has copies that stand in for the first.
+func TestZoneRestartsWithinTheGrace(t *testing.T) {
+	testenv.Virtual(t, func(t *testing.T) {
+		c := filled(t)
+		c.random = rand.New(rand.NewPCG(1, 0))
+		began := time.Now()
+		c.stop(0, c.all[0].prepareRestart)
+		c.write(10 * time.Second)
+		c.stop(3, c.all[3].prepareRestart)
+		if took := time.Since(began); took >= options.Grace {
+			t.Errorf("the zone has stopped after %v", took)
+		}
+	})
+}
+
 func TestReadNeverMissesAConfirmedKey(t *testing.T) {
 	testenv.Virtual(t, func(t *testing.T) {
 		c := filled(t)
@@ -306,5 +342,8 @@ func TestReadNeverMissesAConfirmedKey(t *testing.T) {
 		if readAll() == 0 {
 			t.Error("no read fails while two members are in their grace")
 		}
+		c.start("")
+		time.Sleep(2 * time.Second)
+		readAll()
 	})
 }

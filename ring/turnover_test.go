@@ -182,6 +182,8 @@ func TestWhoIsReplaced(t *testing.T) {
 		"fail:a1 fail:a2 join:b9":                     "",
 		"fail:a1 leave:b1 join:a9":                    "a1",
 		"fail:a1 leave:b1 join:c9":                    "",
+		"fail:a1 fail:a2 fail:b1 join:c9":             "b1",
+		"fail:a1 fail:a2 fail:a3 join:c9":             "",
 		"fail:a1 fail:b1 fail:c1 join:d9":             "c1",
 		"fail:a1 fail:b1 fail:c1 join:b9":             "b1",
 		"join:a1 leave:a1 leave:aweb1 join:aweb2":     "aweb1",
@@ -195,7 +197,9 @@ func TestWhoIsReplaced(t *testing.T) {
 		"join:a8 fail:a8 2s leave:b1 join:b9 fail:b9": "a8 b9",
 		"fail:a1 fail:a2 join:a8 join:a9 5s fail:a8":  "a1 a2",
 
-		"join:at1 fail:at1 join:at2 fail:at2 join:at3 2s leave:a1 join:at4": "at1 at2",
+		"join:at1 fail:at1 join:at2 fail:at2 join:at3 2s leave:a1 join:at4":       "at1 at2",
+		"join:a5 fail:a5 join:a6 fail:a6 join:a7 2s leave:a1 join:a8":             "a5 a6",
+		"join:at1 fail:at1 join:at2 fail:at2 join:at3 leave:a1 leave:a2 join:at4": "a2 at1 at2",
 	} {
 		if got := replacedIn(story); got != want {
 			t.Errorf("%s: the graces of %q end, want %q", story, got, want)

@@ -144,8 +144,8 @@ func (s *store) sendToOwners(ctx context.Context, snapshot *ring.Snapshot, entri
 	return receipts
 }
 
-// prepareRestart waits until each entry of this node has all its owners, and they
-// have confirmed it. New writes do not delay it: their senders see to them.
+// prepareRestart waits until the owners have confirmed each entry, and no key of
+// this node lacks an owner. New writes do not delay it: their senders see to them.
 func (s *store) prepareRestart(ctx context.Context) error {
 	s.mu.Lock()
 	s.changes++

@@ -130,7 +130,7 @@ func (s *store) read(key string, fetch func(swim.Member) (entry, error)) (newest
 		}
 	}
 	if len(owners) < copies {
-		return entry{}, errors.New("an owner that is away may have the key; try again")
+		return entry{}, errors.New("the key was not found, but one of its owners is missing; try again")
 	}
 	return entry{}, nil
 }

@@ -4,7 +4,7 @@ go 1.26.0
 
 require (
 	github.com/prometheus/client_golang v1.25.0
-	github.com/swim-go/swim v0.0.0-20261231055523-0a4cb87f77c3
+	github.com/swim-go/swim v0.0.0-20261231081121-99ea5947d17b
 )
 
 require (

@@ -166,6 +166,11 @@ func (t *tracer) react(n *Node, e *step.Event) {
 	case e.Kind == step.Changed && e.After.State == wire.Failed && t.oneIn(8):
 		name := e.After.Name
 		t.soon(n, 5*time.Second, func() { ask(t, n, (*core.Machine).Dismiss, "Dismiss", name) })
+	case e.Kind == step.Changed && e.After.State >= wire.Failed && t.oneIn(8):
+		name, epoch := e.After.Name, e.After.Epoch
+		t.soon(n, 5*time.Second, func() {
+			t.do(n, func(m *core.Machine, now time.Duration) { m.WriteOff(now, name, epoch) }, "WriteOff", name, epoch)
+		})
 	case e.Kind == step.StateDue && t.s.Net.Streams:
 		name := e.After.Name
 		t.soon(n, time.Millisecond, func() { t.request(n, protocol.UserState, name) })

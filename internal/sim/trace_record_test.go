@@ -140,6 +140,8 @@ func (r *recorder) readers(m *core.Machine, o *observed, now time.Duration, subj
 	read("PacketsBlocked", bit(m.PacketsBlocked()))
 	read("Unreached", bit(m.Unreached()))
 	read("Reached", bit(m.Reached()))
+	read("Joining", bit(m.Joining()))
+	read("WrittenOff", int64(len(m.WrittenOff())))
 	read("Situation", int64(m.Situation()))
 	read("AdmitAddr", bit(m.AdmitAddr(m.Local().Addr) == nil))
 	read("Replaced", bit(m.Replaced()))

@@ -6,7 +6,7 @@ require (
 	github.com/hashicorp/go-metrics v0.7.0
 	github.com/hashicorp/go-msgpack/v2 v2.1.5
 	github.com/hashicorp/memberlist v0.7.0
-	github.com/swim-go/swim v0.0.0-20261231081121-99ea5947d17b
+	github.com/swim-go/swim v0.0.0-20261231084306-f852720f1031
 	github.com/swim-go/swim/memberlist v0.0.0-00010101000000-000000000000
 	github.com/swim-go/swim/transport/quic v0.0.0-00010101000000-000000000000
 	golang.org/x/sys v0.50.0

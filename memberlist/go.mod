@@ -7,7 +7,7 @@ require (
 	// collide with its replacement of armon/go-metrics.
 	github.com/hashicorp/go-metrics v0.5.0
 	github.com/hashicorp/go-sockaddr v1.0.7
-	github.com/swim-go/swim v0.0.0-20261231081121-99ea5947d17b
+	github.com/swim-go/swim v0.0.0-20261231084306-f852720f1031
 	golang.org/x/sys v0.49.0
 )
 

@@ -46,7 +46,7 @@ require (
 	github.com/prometheus/exporter-toolkit v0.20.0 // indirect
 	github.com/prometheus/procfs v0.22.0 // indirect
 	github.com/sean-/seed v0.0.0-20170313163322-e2103e2c3529 // indirect
-	github.com/swim-go/swim v0.0.0-20261231081121-99ea5947d17b // indirect
+	github.com/swim-go/swim v0.0.0-20261231084306-f852720f1031 // indirect
 	github.com/swim-go/swim/memberlist v0.0.0 // indirect
 	go.yaml.in/yaml/v2 v2.4.4 // indirect
 	golang.org/x/crypto v0.58.0 // indirect

@@ -2,7 +2,7 @@ module github.com/swim-go/swim/ops/otel
 
 go 1.26.0
 
-require github.com/swim-go/swim v0.0.0-20261231081121-99ea5947d17b
+require github.com/swim-go/swim v0.0.0-20261231084306-f852720f1031
 
 require (
 	go.opentelemetry.io/otel v1.48.0

@@ -4,7 +4,7 @@ go 1.26.0
 
 require (
 	github.com/prometheus/client_golang v1.25.0
-	github.com/swim-go/swim v0.0.0-20261231081121-99ea5947d17b
+	github.com/swim-go/swim v0.0.0-20261231084306-f852720f1031
 )
 
 require (

@@ -9,7 +9,7 @@ replace (
 
 require (
 	github.com/prometheus/client_golang v1.25.0
-	github.com/swim-go/swim v0.0.0-20261231081121-99ea5947d17b
+	github.com/swim-go/swim v0.0.0-20261231084306-f852720f1031
 	github.com/swim-go/swim/ops/otel v0.0.0
 	go.opentelemetry.io/otel/exporters/prometheus v0.70.0
 	go.opentelemetry.io/otel/metric v1.48.0
